@@ -55,9 +55,9 @@ func BenchmarkErase(b *testing.B) {
 func (m *dialogUser) erasure() uint32 {
 	who := entity.Caller{Tenant: m.t, User: "ann", Number: entity.UserNumber(m.t, "ann")}
 	answer := make(chan entity.Result, 1)
-	m.host.Submit(&entity.Call{Method: m.reg.ByName("Accounts.Erasure"), To: who.Ref(), Caller: who, Req: &pb.ErasureRequest{}},
+	m.host.Submit(&entity.Call{Method: m.reg.ByName("Accounts.ErasureStatus"), To: who.Ref(), Caller: who, Req: &pb.ErasureStatusRequest{}},
 		func(r entity.Result) { answer <- r })
-	return (<-answer).Reply.(*pb.ErasureResponse).Places
+	return (<-answer).Reply.(*pb.ErasureStatusResponse).Places
 }
 
 // fakeBackend answers the calls that would leave the server.

@@ -73,8 +73,8 @@ func BenchmarkMay(b *testing.B) {
 	number, _ := w.host.Tenant(tenant)
 	me, _, _ := verifier(number).Verify("me")
 	friend, _, _ := verifier(number).Verify("friend0")
-	w.call(friend, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience_CONTACTS})
-	w.call(friend, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_INVITE, UserIds: []string{"somebody"}, Rule: pb.ExceptPrivacyRequest_REFUSED})
+	w.call(friend, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience_CONTACTS})
+	w.call(friend, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_INVITE, UserIds: []string{"somebody"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
 	r := w.hub.Registry
 	call := &entity.Call{Method: r.ByName("Groups.MayAdd"), To: friend.Ref(), Caller: me, Req: &pb.MayAddRequest{UserId: "friend0"}}
 	view, turn := w.store.Snapshot(), entity.Env{Now: time.Now(), Policy: benchPolicy(b)}

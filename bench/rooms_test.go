@@ -45,5 +45,5 @@ func BenchmarkRoom(b *testing.B) {
 	measure("Messages.Send", func(i int) proto.Message {
 		return &pb.SendRequest{ConversationId: group, RequestId: fmt.Sprint(i), Content: content}
 	})
-	measure("Rooms.Say", func(int) proto.Message { return &pb.SayRequest{ConversationId: room, Content: content} })
+	measure("Rooms.Send", func(int) proto.Message { return &pb.SendToRoomRequest{ConversationId: room, Content: content} })
 }

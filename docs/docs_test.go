@@ -131,9 +131,9 @@ func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Tribes.Create.md", "looks like this one", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
 	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
-	says(t, s, "/docs/Meetups.Create.md", "this time has passed", "`MessageSent`", "!AnswerAwaited", "!a poster")
-	says(t, s, "/docs/Rooms.Say.md", "!AnswerEnded")
-	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerAwaited`")
+	says(t, s, "/docs/Meetups.Create.md", "this time has passed", "`MessageSent`", "!AnswerPending", "!a poster")
+	says(t, s, "/docs/Rooms.Send.md", "!AnswerEnded")
+	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerPending`")
 }
 
 func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
@@ -148,7 +148,7 @@ func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 
 func TestLimits_ShowOnlyPublicCommonValues(t *testing.T) {
 	says(t, example("baba"), "/docs/limits.md", "`revoke_window_direct` | **2 min**",
-		"!codes_per_day", "!least_age", "!max_contact_lookups", "!silent_refusals", "!`checked`")
+		"!codes_per_day", "!min_age", "!max_contact_lookups", "!silent_refusals", "!`checked`")
 	says(t, example("baba", "kaliu"), "/docs/limits.md", "`revoke_window_direct` | **depends on the app**", "`edit_window` | **2 d**")
 	says(t, example("kaliu", "easemob"), "/docs/Messages.Send.md", "!4096", "!5120")
 }

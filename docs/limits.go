@@ -20,7 +20,7 @@ func isPublic(k *policy.Key) bool {
 	words := strings.Split(k.Name, "_")
 	return slices.Contains(words, "max") || slices.Contains(words, "window") || slices.Contains(words, "page") ||
 		slices.Contains([]string{
-			"requests_per_minute", "request_burst", "ping_every", "pong_timeout", "auth_timeout",
+			"requests_per_minute", "request_burst", "ping_interval", "pong_timeout", "auth_timeout",
 			"large_above", "small_below", "auto_delete_step", "revoke_direct_by_either",
 		}, k.Name)
 }

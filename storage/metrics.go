@@ -130,7 +130,7 @@ var (
 	runningDesc = prometheus.NewDesc("kith_storage_commit_running_seconds", "For how long the current commit has been running; 0: none is.", nil, nil)
 	freeDesc    = prometheus.NewDesc("kith_storage_free_bytes", "Free space of the disk.", nil, nil)
 	badDesc     = prometheus.NewDesc("kith_storage_damaged_files", "Files that are known to be damaged.", nil, nil)
-	lowDesc     = prometheus.NewDesc("kith_storage_low", "1 while less disk space is free than the configured minimum.", nil, nil)
+	lowDesc     = prometheus.NewDesc("kith_storage_low_space", "1 while less disk space is free than the configured minimum.", nil, nil)
 )
 
 // Collector returns the store's metrics. Their names begin with kith_storage_.

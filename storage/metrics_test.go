@@ -31,7 +31,7 @@ func TestMetrics_CountAndFollowNamingRules(t *testing.T) {
 		"kith_storage_group_rows":              2, // observations
 		"kith_storage_commit_seconds":          2,
 		"kith_storage_free_bytes":              5 << 30,
-		"kith_storage_low":                     0,
+		"kith_storage_low_space":               0,
 		"kith_storage_corruptions_total":       0,
 		"kith_storage_background_errors_total": 0,
 	} {

@@ -25,11 +25,11 @@ type entry struct {
 
 func (e *entry) encode() ([]byte, error) {
 	b := &e.results
-	carried := &pb.CarriedEntry{Writes: encodeWrites(e.writes), Stamp: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
+	carried := &pb.PeerEntry{Writes: encodeWrites(e.writes), Revision: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
 	if e.membership != nil {
 		carried.Roster = e.membership.text()
 	}
-	outcomes, audiences, events := make([]pb.CarriedOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
+	outcomes, audiences, events := make([]pb.PeerOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
 	for i := range b.Calls {
 		out := &outcomes[i]
 		if err := encodeResult(out, &b.Calls[i]); err != nil {
@@ -58,7 +58,7 @@ func (e *entry) encode() ([]byte, error) {
 // smallAudience is the size up to which an audience is cheaper to repeat than to look up.
 const smallAudience = 8
 
-func encodeResult(out *pb.CarriedOutcome, n *host.CallResult) (err error) {
+func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
 	if n.ID.Router == 0 {
 		return nil
 	}
@@ -75,11 +75,11 @@ func encodeResult(out *pb.CarriedOutcome, n *host.CallResult) (err error) {
 
 // decodeEntry reads an entry for the router of this node. Without a registry it leaves out what clients hear.
 func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entry, err error) {
-	var carried pb.CarriedEntry
+	var carried pb.PeerEntry
 	if err := carried.UnmarshalVT(data); err != nil {
 		return nil, err
 	}
-	e = &entry{results: host.CommitResults{Revision: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
+	e = &entry{results: host.CommitResults{Revision: carried.Revision, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
 	if e.writes, err = decodeWrites(carried.Writes); err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 	return e, nil
 }
 
-func decodeResult(n *host.CallResult, out *pb.CarriedOutcome) {
+func decodeResult(n *host.CallResult, out *pb.PeerOutcome) {
 	var cost [5]uint64
 	copy(cost[:], out.Cost)
 	n.ID, n.TellsPending = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited

@@ -40,7 +40,7 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	}
 	e, audience := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
-		text, _ := (&pb.CarriedEvent{Of: &pb.CarriedRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
+		text, _ := (&pb.PeerEvent{Of: &pb.PeerRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
 		event, err := registry.UnmarshalEvent(text)
 		if err != nil || event.Body == nil {
 			t.Fatalf("the event is %+v (%v), want a message", event, err)

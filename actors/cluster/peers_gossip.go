@@ -63,7 +63,7 @@ func (g *group) sendGossip(ctx context.Context, p *peer) {
 		}
 		b = b[:0]
 	}
-	if _, err := conn.Write(appendGossip(b, encodeGossip(&pb.CarriedNote{Complete: true}))); err != nil {
+	if _, err := conn.Write(appendGossip(b, encodeGossip(&pb.PeerMessage{Complete: true}))); err != nil {
 		return
 	}
 	_ = p.gossip.writeTo(ctx, conn, func(b []byte, all []gossip) ([]byte, error) { // It begins again.
@@ -79,7 +79,7 @@ func (g *group) sendGossip(ctx context.Context, p *peer) {
 	})
 }
 
-func encodeGossip(n *pb.CarriedNote) gossip {
+func encodeGossip(n *pb.PeerMessage) gossip {
 	text, _ := n.MarshalVT() // It cannot fail.
 	return gossip{text: text}
 }
@@ -93,9 +93,9 @@ func appendPresence(b []byte, moves []entity.PresenceChange) []byte {
 	if len(moves) == 0 {
 		return b
 	}
-	n := &pb.CarriedNote{}
+	n := &pb.PeerMessage{}
 	for _, m := range moves {
-		n.Moves = append(n.Moves, &pb.CarriedMove{Tenant: uint32(m.Tenant), User: m.User, Room: m.Room, Left: m.Left})
+		n.Moves = append(n.Moves, &pb.PeerPresence{Tenant: uint32(m.Tenant), User: m.User, Room: m.Room, Left: m.Left})
 	}
 	return appendGossip(b, encodeGossip(n))
 }
@@ -112,7 +112,7 @@ func (g *group) readGossip(w http.ResponseWriter, r *http.Request) {
 	defer p.reading.Unlock()
 	p.stream++
 	readStream(ctx, w, 0, downTimeout, func(frame []byte) error {
-		var n pb.CarriedNote
+		var n pb.PeerMessage
 		if err := n.UnmarshalVT(frame); err != nil {
 			return err
 		}
@@ -121,10 +121,10 @@ func (g *group) readGossip(w http.ResponseWriter, r *http.Request) {
 }
 
 // handleGossip is called while p.reading is held.
-func (g *group) handleGossip(p *peer, n *pb.CarriedNote) error {
-	if n.Pulse != nil {
+func (g *group) handleGossip(p *peer, n *pb.PeerMessage) error {
+	if n.Heartbeat != nil {
 		var heartbeat Heartbeat
-		if err := json.Unmarshal(n.Pulse, &heartbeat); err != nil {
+		if err := json.Unmarshal(n.Heartbeat, &heartbeat); err != nil {
 			return err
 		}
 		g.handleHeartbeat(p, heartbeat)
@@ -172,7 +172,7 @@ func (g *group) dropPresence(p *peer, gone func(stream uint64) bool) {
 
 // signal sends the leader's signals to all nodes.
 func (g *group) signal(signals []*entity.Event) {
-	n := &pb.CarriedNote{After: g.member.Status().Applied.Index}
+	n := &pb.PeerMessage{After: g.member.Status().Applied.Index}
 	g.afterEntry(n.After, func() { g.Replica.Signal(signals) })
 	for _, s := range signals {
 		if text, err := s.Marshal(); err == nil { // Its session would not get it either.
@@ -182,7 +182,7 @@ func (g *group) signal(signals []*entity.Event) {
 	g.broadcast(encodeGossip(n))
 }
 
-func (g *group) handleSignals(n *pb.CarriedNote) error {
+func (g *group) handleSignals(n *pb.PeerMessage) error {
 	if len(n.Signals) == 0 || !g.begun.Load() {
 		return nil
 	}

@@ -148,7 +148,7 @@ func (g *group) heartbeatFor(p *peer) gossip {
 		heartbeat.Time = g.Now().UTC()
 	}
 	text, _ := json.Marshal(heartbeat) // It cannot fail.
-	return encodeGossip(&pb.CarriedNote{Pulse: text})
+	return encodeGossip(&pb.PeerMessage{Heartbeat: text})
 }
 
 func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {

@@ -32,7 +32,7 @@ type Settings struct {
 	Voters int `toml:"voters"`
 	// KeptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy of the whole store.
 	// Default 256 MiB: some 400,000 messages, which take seconds to apply.
-	KeptLogBytes int64 `toml:"kept_log_bytes"`
+	KeptLogBytes int64 `toml:"log_retention_bytes"`
 }
 
 // DefaultSettings returns the settings of a single server.
@@ -53,7 +53,7 @@ func (s Settings) Check() error {
 		errs = append(errs, errors.New("cluster.voters is 3 or 5: an even number survives no more losses than the odd one below it"))
 	}
 	if s.KeptLogBytes < minLogBytes {
-		errs = append(errs, errors.New("cluster.kept_log_bytes is at least 64KiB"))
+		errs = append(errs, errors.New("cluster.log_retention_bytes is at least 64KiB"))
 	}
 	switch {
 	case s.Listen != "":

@@ -191,15 +191,15 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	put("has_leader", "1 while this node knows a leader.", one[s.Leader != ""])
 	put("leads", "1 while this node leads.", one[c.Leading() != nil])
 	put("leaders_total", "How often this node has got a new leader.", float64(g.leaders.Load()))
-	put("spare_voters", "How many more nodes with a vote the cluster can lose; negative: it has lost too many.", float64(s.Spare))
+	put("failure_tolerance", "How many more nodes with a vote the cluster can lose; negative: it has lost too many.", float64(s.Spare))
 	put("open_commands", "Commands of this node that wait for the log.", float64(open))
 	put("repeated_commands_total", "Commands that were sent again, because a leader had not run them.", float64(again))
 	put("log_entries", "Entries that this node keeps in its log.", float64(g.entries.Last().Index-g.entries.LastTrimmed().Index))
 	put("copies", "Copies of the store that this node is sending.", float64(g.copies.Load()))
 	to <- g.commitWait
 	for _, n := range s.Nodes {
-		put("away_seconds", "For how long a node has not been heard; 0: it is running.", float64(n.AwayMs)/1000, n.Name)
-		put("behind_entries", "By how many entries a node is behind the one that has most.", float64(n.Behind), n.Name)
+		put("unreachable_seconds", "For how long a node has not been heard; 0: it is running.", float64(n.AwayMs)/1000, n.Name)
+		put("lag_entries", "By how many entries a node is behind the one that has most.", float64(n.Behind), n.Name)
 		put("clock_ahead_seconds", "How far the clock of a node's machine is ahead of this one's.", float64(n.AheadMs)/1000, n.Name)
 		put("store_differs", "1 if the store of a node has differed from this one's.", one[n.Differs], n.Name)
 		put("settings_differ", "1 while the tenants, policies, keys or assistants of a node differ from this one's.",

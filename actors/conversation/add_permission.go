@@ -32,7 +32,7 @@ func MayShowAdmins(tx *entity.Tx) bool {
 // Blockers returns those of some members who have blocked whoever has added them, or another person, who may be "".
 // With exceptAdmins, only the latter counts for an admin. Whoever does not answer is none: a failure must not dissolve the
 func Blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) (they []string) {
-	var asks []*pb.PersonStandingRequest
+	var asks []*pb.PersonStatusRequest
 	for _, id := range members {
 		m, _ := Member(tx, id)
 		adder := Name(tx, m.GetAddedBy())
@@ -41,11 +41,11 @@ func Blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) 
 		}
 		for _, towards := range slices.Compact([]string{adder, other}) {
 			if entity.ValidUserID(towards) {
-				asks = append(asks, &pb.PersonStandingRequest{UserId: id, Towards: towards})
+				asks = append(asks, &pb.PersonStatusRequest{UserId: id, Towards: towards})
 			}
 		}
 	}
-	for i, one := range entity.AskAll[*pb.PersonStandingResponse](tx, asks) {
+	for i, one := range entity.AskAll[*pb.PersonStatusResponse](tx, asks) {
 		if one.Reply.GetBlocks() {
 			they = append(they, asks[i].UserId)
 		}

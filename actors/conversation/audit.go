@@ -37,17 +37,17 @@ var (
 
 // Audit writes an entry into the admin log, if the conversation has one. It adds the time and the caller. Call it before the event
 // of the change: only those who can read that event see the entry. The person in it must have a row that leads here.
-func Audit(tx *entity.Tx, act *pb.AdminAct) { audit(tx, &pb.AdminLogRow{Act: act}) }
+func Audit(tx *entity.Tx, act *pb.AdminLogEntry) { audit(tx, &pb.AdminLogRow{Act: act}) }
 
 // AuditFromChild is Audit for a tell that says what its caller has done under this tribe.
-func AuditFromChild(tx *entity.Tx, act *pb.AdminAct) {
+func AuditFromChild(tx *entity.Tx, act *pb.AdminLogEntry) {
 	audit(tx, &pb.AdminLogRow{Act: act, By: lookupMember(tx, tx.Caller()).GetNumber()})
 }
 
 // AuditSetting notes that a setting has changed, if it has.
 func AuditSetting(tx *entity.Tx, name, from, to string) {
 	if from != to {
-		Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, Name: name, From: from, To: to})
+		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: name, From: from, To: to})
 	}
 }
 
@@ -70,9 +70,9 @@ func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
 // AuditMessage notes that the caller is about to edit a message or, without a new content, to revoke it. Where the original
 // is not kept, what people do to their own messages is nobody's business.
 func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, after *pb.Content) {
-	row := &pb.AdminLogRow{Act: &pb.AdminAct{What: pb.AdminAct_DELETED, UserId: message.By, Seq: message.Seq}}
+	row := &pb.AdminLogRow{Act: &pb.AdminLogEntry{What: pb.AdminLogEntry_DELETED, UserId: message.By, Seq: message.Seq}}
 	if after != nil {
-		row.Act.What = pb.AdminAct_EDITED
+		row.Act.What = pb.AdminLogEntry_EDITED
 	}
 	if mayKeepOriginal(tx, message, sent) {
 		row.Act.Before, row.Act.After, row.Wrote = sent.Content, after, sent.Edited
@@ -121,7 +121,7 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 
 // AdminLog returns the entries before a number that the caller may see and that a filter lets through, the latest
 // first, and the cursor of the next page. The caller's right to the log must have been checked.
-func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct) bool) (page []*pb.AdminAct, cursor string) {
+func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLogEntry) bool) (page []*pb.AdminLogEntry, cursor string) {
 	if before == 0 {
 		before = math.MaxUint64
 	}
@@ -131,7 +131,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 			return page, entity.Cursor(before)
 		}
 		act := row.Act.CloneVT()
-		if act.By = Name(v, row.By); act.What == pb.AdminAct_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
+		if act.By = Name(v, row.By); act.What == pb.AdminLogEntry_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
 			act.By = act.UserId // They may have had no number yet.
 		}
 		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(scope, reader, row) {
@@ -165,7 +165,7 @@ func canSeeEntry(scope entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
 }
 
 // isEntryExpired is also true of what was written by a clock that was ahead.
-func isEntryExpired(v entity.Viewer, act *pb.AdminAct) bool {
+func isEntryExpired(v entity.Viewer, act *pb.AdminLogEntry) bool {
 	at := time.UnixMilli(act.At)
 	return v.Now().Sub(at) >= adminLogTTL || at.After(v.MaxNow().Add(purgeSlack))
 }

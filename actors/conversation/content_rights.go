@@ -30,7 +30,7 @@ func RequiredRights(c *pb.Content) (needs Rights) {
 	texts := [2]string{PlainText(c)}
 	switch t := c.GetType().(type) {
 	case nil: // Nobody knows what a newer client shows of it.
-		return NewRights(pb.Right_SEND_PICTURES, pb.Right_SEND_FILMS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
+		return NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_VIDEOS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
 		needs = rightsForEntities(t.Text.GetEntities())
 	case *pb.Content_Post:
@@ -68,16 +68,16 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 					continue
 				}
 			}
-			needs |= NewRights(pb.Right_SEND_PICTURES) | rightsForText(in.GetCaption())
+			needs |= NewRights(pb.Right_SEND_IMAGES) | rightsForText(in.GetCaption())
 		case *pb.Video:
-			needs |= NewRights(pb.Right_SEND_FILMS) | rightsForText(in.GetCaption())
+			needs |= NewRights(pb.Right_SEND_VIDEOS) | rightsForText(in.GetCaption())
 		case *pb.Voice:
 			needs |= NewRights(pb.Right_SEND_VOICE)
 		case *pb.File:
 			needs |= NewRights(pb.Right_SEND_FILES)
 		default: // A sticker, or the image of a link.
 			if s.media != nil {
-				needs |= NewRights(pb.Right_SEND_PICTURES)
+				needs |= NewRights(pb.Right_SEND_IMAGES)
 			}
 		}
 	}
@@ -86,7 +86,7 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 
 // RequireNameRights returns an error if the name or the announcement of a group in a tribe has a link that a member may not send.
 func RequireNameRights(v entity.Viewer, m *pb.Member, name, announcement string) error {
-	if Of(v).Under == 0 || !hasLink(name) && !hasLink(announcement) {
+	if Of(v).ParentId == 0 || !hasLink(name) && !hasLink(announcement) {
 		return nil
 	}
 	return RequireRight(v, m, pb.Right_SEND_LINKS)

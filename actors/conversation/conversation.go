@@ -15,9 +15,9 @@ import (
 // Admins, so that they stay consistent.
 var (
 	Info           = entity.OneRow[pb.Conversation]()
-	Members        = entity.TableBy[pb.MemberKey]()  // current and former members
-	CurrentMembers = entity.TableBy[pb.PresentKey]() // current members only
-	Admins         = entity.TableBy[pb.StaffKey]()   // current admins, and the owner
+	Members        = entity.TableBy[pb.MemberKey]()        // current and former members
+	CurrentMembers = entity.TableBy[pb.CurrentMemberKey]() // current members only
+	Admins         = entity.TableBy[pb.StaffKey]()         // current admins, and the owner
 	Numbers        = entity.TableBy[pb.MemberNumberKey]()
 
 	// The feature groups writes these.
@@ -26,7 +26,7 @@ var (
 
 	Tribes = entity.OneRow[pb.Tribe]() // The feature tribes writes it.
 
-	Hidden       = entity.TableBy[pb.HiddenKey]()
+	Hidden       = entity.TableBy[pb.HiddenMessageKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )
 

@@ -43,7 +43,7 @@ func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Si
 func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
 	key, m := editOrCreateMember(tx, info, user)
 	Members.Put(tx, key, m)
-	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogTurnedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true})
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true})
 }
 
 // SideOf returns the side of a current or former member of a direct conversation.
@@ -77,7 +77,7 @@ func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	info := Info.Edit(tx)
 	if gone && isCurrent(m) && peerReusesErasedID(tx, m) {
 		gone = false // It is the chat with an erased person again.
-		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
+		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogPeerErasedRequest{ConversationId: tx.Self().ID})
 	}
 	switch closed := side == pb.Side_CLOSED; {
 	case closed && isCurrent(m):
@@ -113,7 +113,7 @@ func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 	}
 	putMember(tx, key, m)
 	if !tx.Mutant(mutant.EventToClosedSide) {
-		CurrentMembers.Delete(tx, pb.PresentKey(key))
+		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	}
 	info.Members--
 }
@@ -130,13 +130,13 @@ func DiscardHistory(tx *entity.Tx, m *pb.Member) {
 // showMarker writes the marker of a member again. So a device that synchronizes learns how far
 // they had read before others could see it. Expired messages count as read, also without a marker.
 func showMarker(tx *entity.Tx, m *pb.Member) {
-	if key := (pb.MarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastExpired.Has(tx) {
+	if key := (pb.ReadMarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastExpired.Has(tx) {
 		Markers.Put(tx, key, Markers.Edit(tx, key))
 	}
 }
 
 func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.Side, gone bool) {
-	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogTurnedRequest{
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{
 		ConversationId: tx.Self().ID, Turn: info.Turns, Peer: peer, UserId: user, Side: side, Gone: gone,
 		Silent: info.Silent != 0 && Name(tx, info.Silent) == user,
 		Asks:   info.Turns == 1 && info.Asked != 0 && user == tx.Caller().User,
@@ -263,13 +263,13 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 		m = m.CloneVT()
 		m.Readable, m.Since, m.JoinedOrdinal = append(upTo(m.Readable, earlier), &pb.Interval{From: head.Seq + 1}), head.Seq, head.Ordinal
 		putMember(tx, key, m)
-		CurrentMembers.Put(tx, pb.PresentKey(key), &pb.Present{From: head.Seq + 1})
+		CurrentMembers.Put(tx, pb.CurrentMemberKey(key), &pb.CurrentMember{From: head.Seq + 1})
 	}
 	info.LatestFrom = head.Seq + 1
 	Info.Put(tx, info)
 	bitmaps.DeleteAll(tx, nil) // Only later messages are counted from now on.
 	for number := uint32(1); number < info.NextNumber; number++ {
-		Hidden.DeleteRange(tx, pb.HiddenKey{Member: number, Seq: kept + 1}, pb.HiddenKey{Member: number + 1})
+		Hidden.DeleteRange(tx, pb.HiddenMessageKey{Member: number, Seq: kept + 1}, pb.HiddenMessageKey{Member: number + 1})
 	}
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{Seq: kept + 1}, pb.HiddenCountKey{Seq: head.Seq + 1})
 	if kept < head.Seq {
@@ -325,7 +325,7 @@ func InvalidateClosedSides(tx *entity.Tx, from uint64) {
 	for _, m := range Members.Scan(tx, nil) {
 		if !isCurrent(m) && from <= (entity.ReadScope{Intervals: m.Readable}).Last(tx.Head().Seq) {
 			RecordHidden(tx, m, nil)
-			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogHidRequest{ConversationId: tx.Self().ID})
+			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.SyncHiddenRequest{ConversationId: tx.Self().ID})
 		}
 	}
 }

@@ -20,8 +20,8 @@ const maxMentionsAsked = 100
 // message that was deleted or restricted meanwhile is not sent.
 type EgressFilter struct {
 	v      *entity.View
-	among  uint64            // the conversation whose members may be acquainted with the caller
-	parent *pb.BoundResponse // what holds for the post of a thread; nil: it is no thread
+	among  uint64                  // the conversation whose members may be acquainted with the caller
+	parent *pb.IsProtectedResponse // what holds for the post of a thread; nil: it is no thread
 	people map[string]*pb.AllowsShowingResponse
 	named  map[string]string  // what has become of the mentions of others
 	quoted map[authorKey]bool // whether those allow it whom answers may quote
@@ -34,9 +34,9 @@ func NewEgressFilter(v *entity.View) *EgressFilter {
 	if !IsThread(v) {
 		return o
 	}
-	o.among = Of(v).Under
-	above, _ := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: Of(v).Under, Seq: Of(v).Post})
-	o.parent = cmp.Or(above, &pb.BoundResponse{Yes: true}) // Without an answer, nothing leaves.
+	o.among = Of(v).ParentId
+	above, _ := entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: Of(v).ParentId, Seq: Of(v).Post})
+	o.parent = cmp.Or(above, &pb.IsProtectedResponse{Yes: true}) // Without an answer, nothing leaves.
 	return o
 }
 
@@ -65,7 +65,7 @@ func (o *EgressFilter) CheckRetention(seq uint64, sent *pb.MessageSent) error {
 	switch {
 	case o.protects(seq):
 		return entity.Errorf(entity.Denied, "this conversation is protected: its messages do not leave the server")
-	case o.parent.GetFleeting() || IsEphemeral(sent):
+	case o.parent.GetEphemeral() || IsEphemeral(sent):
 		return entity.Errorf(entity.Denied, "this message is meant to disappear, so it does not leave the server")
 	}
 	return nil
@@ -77,7 +77,7 @@ func (o *EgressFilter) protects(seq uint64) bool {
 
 // IsEphemeral reports whether a message is meant to disappear: it or its original deletes itself, or it opens once.
 func IsEphemeral(sent *pb.MessageSent) bool {
-	return sent.AutoDeleteSeconds != 0 || sent.Forwarded.GetFleeting() || sent.Content.GetImage().GetOnce()
+	return sent.AutoDeleteSeconds != 0 || sent.Forwarded.GetEphemeral() || sent.Content.GetImage().GetOnce()
 }
 
 // RedactedText returns the words of a content as they may leave: each mention has become a first name, or "somebody".

@@ -17,16 +17,16 @@ var EraseMessages = policy.NewBool("account_delete_messages", true, policy.Setti
 func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	SetDiscreet(tx, m, false)
 	if peer := Peer(tx, m); peer != nil {
-		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogDesertedRequest{ConversationId: tx.Self().ID})
+		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogPeerErasedRequest{ConversationId: tx.Self().ID})
 	}
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
 	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
 		ClearProtection(info, m.Number)
 	}
-	if CurrentMembers.Has(tx, pb.PresentKey(key)) {
+	if CurrentMembers.Has(tx, pb.CurrentMemberKey(key)) {
 		info.Members--
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
-		CurrentMembers.Delete(tx, pb.PresentKey(key))
+		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	}
 	if Admins.Has(tx, pb.StaffKey(key)) {
 		Admins.Delete(tx, pb.StaffKey(key))

@@ -41,7 +41,7 @@ func firstMessage(tx *entity.Tx, from uint64) (at Position) {
 // expireOldest notes that all messages up to one are gone. This takes one row for any number
 // of messages.
 func expireOldest(tx *entity.Tx, last Position) {
-	lastExpired.Put(tx, &pb.Expired{Seq: last.Seq, Ordinal: last.Ordinal})
+	lastExpired.Put(tx, &pb.ExpiryWatermark{Seq: last.Seq, Ordinal: last.Ordinal})
 	bitmaps.DeleteRange(tx, markKey(0, markGone, 0), markKey(0, markGone, (last.Ordinal+1)/markBlock))
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
@@ -77,16 +77,16 @@ const maxHiddenBatches = 64
 // their other devices. Without seqs, these load all messages again.
 // It leaves their marker alone, because the other person of a direct conversation notices when that is written.
 func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
-	key := pb.HiddenLatelyKey{Member: reader.Number, Time: 1}
-	for last := range recentlyHidden.ScanBefore(tx, pb.HiddenLatelyKey{Member: reader.Number + 1}) {
+	key := pb.RecentlyHiddenKey{Member: reader.Number, Time: 1}
+	for last := range recentlyHidden.ScanBefore(tx, pb.RecentlyHiddenKey{Member: reader.Number + 1}) {
 		if last.Member == reader.Number {
 			key.Time = last.Time + 1
 		}
 		break
 	}
-	recentlyHidden.Put(tx, key, &pb.HiddenLately{Seqs: seqs})
+	recentlyHidden.Put(tx, key, &pb.RecentlyHidden{Seqs: seqs})
 	if key.Time > maxHiddenBatches {
-		recentlyHidden.Delete(tx, pb.HiddenLatelyKey{Member: reader.Number, Time: key.Time - maxHiddenBatches})
+		recentlyHidden.Delete(tx, pb.RecentlyHiddenKey{Member: reader.Number, Time: key.Time - maxHiddenBatches})
 	}
 }
 
@@ -94,11 +94,11 @@ func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 // after since, up to until. ok is false if the list may be incomplete.
 func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []uint64, ok bool) {
 	kept := 0
-	for key, time := range recentlyHidden.Scan(v, pb.HiddenLatelyByMember(m.Number)) {
-		if kept++; kept == 1 && key.Time > 1 && time.Stamp > since { // Earlier rows were deleted.
+	for key, time := range recentlyHidden.Scan(v, pb.RecentlyHiddenByMember(m.Number)) {
+		if kept++; kept == 1 && key.Time > 1 && time.Revision > since { // Earlier rows were deleted.
 			return nil, false
 		}
-		if time.Stamp > since && time.Stamp <= until {
+		if time.Revision > since && time.Revision <= until {
 			if len(time.Seqs) == 0 {
 				return nil, false
 			}
@@ -110,7 +110,7 @@ func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []ui
 
 // markHidden marks a message as gone for one reader, if it could be unread for them.
 func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
-	row, _ := Markers.Get(tx, pb.MarkerKey{Member: reader.Number})
+	row, _ := Markers.Get(tx, pb.ReadMarkerKey{Member: reader.Number})
 	if e := tx.Event(seq); e.Ordinal() > row.GetOrdinal() {
 		setMark(tx, reader.Number, markGone, e.Ordinal(), true)
 	}

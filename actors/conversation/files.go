@@ -13,7 +13,7 @@ import (
 )
 
 // FileTTL is counted from the beginning of the upload.
-var FileTTL = policy.NewDuration("file_life", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
+var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
 	About:    "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
@@ -166,39 +166,39 @@ func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 
 // fill writes what is known about a file into its slot, unless it is of the wrong kind.
 func (s fileSlot) fill(f *pb.OwnFile) error {
-	facts := f.Facts
+	facts := f.Metadata
 	s.media.Mime, s.media.Bytes = facts.Mime, facts.Bytes
 	switch in := s.in.(type) {
 	case *pb.File:
 		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
 	case *pb.Voice: // Browsers record sound in the formats of videos.
-		return requireKind(facts.Kind == pb.FileFacts_SOUND || facts.Kind == pb.FileFacts_FILM, "sound")
+		return requireKind(facts.Kind == pb.FileMetadata_AUDIO || facts.Kind == pb.FileMetadata_VIDEO, "sound")
 	case *pb.Video:
 		if in.Width == 0 || in.Height == 0 {
 			in.Width, in.Height = in.Poster.GetWidth(), in.Poster.GetHeight()
 		}
-		return requireKind(facts.Kind == pb.FileFacts_FILM, "film")
+		return requireKind(facts.Kind == pb.FileMetadata_VIDEO, "film")
 	case *pb.Image:
 		if in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur; in.Once {
 			in.Blur = nil
 		}
 	}
-	return requireKind(facts.Kind == pb.FileFacts_PICTURE, "picture")
+	return requireKind(facts.Kind == pb.FileMetadata_IMAGE, "picture")
 }
 
 // file is the reverse of fill.
 func (s fileSlot) file() *pb.OwnFile {
-	f := &pb.OwnFile{Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
+	f := &pb.OwnFile{Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
 	switch in := s.in.(type) {
 	case *pb.File:
-		f.Facts.Kind, f.Name = pb.FileFacts_DOCUMENT, in.Name
+		f.Metadata.Kind, f.Name = pb.FileMetadata_DOCUMENT, in.Name
 	case *pb.Voice:
-		f.Facts.Kind = pb.FileFacts_SOUND
+		f.Metadata.Kind = pb.FileMetadata_AUDIO
 	case *pb.Video:
-		f.Facts.Kind = pb.FileFacts_FILM
+		f.Metadata.Kind = pb.FileMetadata_VIDEO
 	case *pb.Image:
-		f.Facts.Width, f.Facts.Height, f.Facts.Blur = in.Width, in.Height, in.Blur
+		f.Metadata.Width, f.Metadata.Height, f.Metadata.Blur = in.Width, in.Height, in.Blur
 	}
 	return f
 }

@@ -109,14 +109,14 @@ func (h *hiddenSet) hides(seq uint64) bool {
 		h.read()
 	}
 	if h.more {
-		return Hidden.Has(h.view, pb.HiddenKey{Member: h.member, Seq: seq})
+		return Hidden.Has(h.view, pb.HiddenMessageKey{Member: h.member, Seq: seq})
 	}
 	return h.seqs[seq]
 }
 
 func (h *hiddenSet) read() {
 	h.loaded = true
-	for key := range Hidden.Scan(h.view, pb.HiddenByMember(h.member)) {
+	for key := range Hidden.Scan(h.view, pb.HiddenMessageByMember(h.member)) {
 		if h.more = len(h.seqs) == maxCachedHidden; h.more {
 			return
 		}
@@ -211,11 +211,11 @@ func IsAuthor(v entity.Viewer, message *entity.Event) bool {
 // Hide deletes a message for one reader. hidden is false if they had deleted it before.
 // gone means that all current and former members have now deleted it.
 func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
-	key := pb.HiddenKey{Member: reader.Number, Seq: seq}
+	key := pb.HiddenMessageKey{Member: reader.Number, Seq: seq}
 	if Hidden.Has(tx, key) {
 		return false, false
 	}
-	Hidden.Put(tx, key, &pb.Hidden{})
+	Hidden.Put(tx, key, &pb.HiddenMessage{})
 	markHidden(tx, reader, seq)
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
 	count.Members++
@@ -235,7 +235,7 @@ func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 		return left == 0
 	}
 	for number := uint32(1); number < info.NextNumber && left > 0; number++ {
-		if Name(tx, number) == "" && !Hidden.Has(tx, pb.HiddenKey{Member: number, Seq: seq}) {
+		if Name(tx, number) == "" && !Hidden.Has(tx, pb.HiddenMessageKey{Member: number, Seq: seq}) {
 			left--
 		}
 	}
@@ -245,12 +245,12 @@ func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 // MarkDeletedByAll notes that a message is erased because everybody has deleted it for themselves.
 func MarkDeletedByAll(tx *entity.Tx, seq uint64) {
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
-	count.LetGo = true
+	count.ErasedByAll = true
 	HiddenCounts.Put(tx, pb.HiddenCountKey{Seq: seq}, count)
 }
 
 // WasDeletedByAll reports whether a message was erased for that reason, and not revoked.
 func WasDeletedByAll(v entity.Viewer, seq uint64) bool {
 	count, _ := HiddenCounts.Get(v, pb.HiddenCountKey{Seq: seq})
-	return count.GetLetGo()
+	return count.GetErasedByAll()
 }

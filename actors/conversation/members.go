@@ -23,7 +23,7 @@ func AddMembers(tx *entity.Tx, said entity.Message, role pb.Role, users ...strin
 func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
 		for _, user := range users {
-			Audit(tx, &pb.AdminAct{What: pb.AdminAct_JOINED, UserId: user, How: how})
+			Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_JOINED, UserId: user, How: how})
 		}
 	}
 	_, err := addMembers(tx, said, pb.Role_MEMBER, how, by, users)
@@ -57,7 +57,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
 	}
-	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.Under != 0 {
+	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.ParentId != 0 {
 		entered, _ := entity.Defined[tribeJoinHook](tx, "tribes")
 		return seq, entered(tx, users, by)
 	}
@@ -79,7 +79,7 @@ func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 	for _, user := range users {
 		m, there := Member(v, user)
 		if there && m.Added {
-			marker, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
+			marker, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 			there = marker.GetWrote() != 0
 		}
 		if there {
@@ -93,7 +93,7 @@ func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 // tribe and walk in, so that introduces nobody, also after it was closed. For whoever has walked into one of its groups, the tribe decides.
 func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []string) {
 	info := Of(v)
-	if info.Type != pb.Conversation_TRIBE && info.Under == 0 {
+	if info.Type != pb.Conversation_TRIBE && info.ParentId == 0 {
 		return users
 	}
 	var unsure []string
@@ -104,10 +104,10 @@ func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []s
 			they = append(they, user)
 		}
 	}
-	if info.Under == 0 || len(unsure) == 0 {
+	if info.ParentId == 0 || len(unsure) == 0 {
 		return they
 	}
-	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.Under, UserIds: unsure, ForGroup: true}) // Without an answer, nobody is.
+	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Without an answer, nobody is.
 	return append(they, above.GetUserIds()...)
 }
 
@@ -144,7 +144,7 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 	}
 	m.Readable = openInterval(m.Readable, from)
 	putMember(tx, key, m)
-	CurrentMembers.Put(tx, pb.PresentKey(key), &pb.Present{From: m.Readable[len(m.Readable)-1].From})
+	CurrentMembers.Put(tx, pb.CurrentMemberKey(key), &pb.CurrentMember{From: m.Readable[len(m.Readable)-1].From})
 	info.Members++
 	return nil
 }
@@ -192,9 +192,9 @@ func openInterval(readable []*pb.Interval, from uint64) []*pb.Interval {
 func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	key := memberKey(tx, user)
 	if _, removed := said.(*pb.MemberRemoved); removed && !Bans.Has(tx, pb.BanKey(key)) {
-		Audit(tx, &pb.AdminAct{What: pb.AdminAct_REMOVED, UserId: user})
+		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REMOVED, UserId: user})
 	} else if !removed && !HidesMembers(tx) {
-		Audit(tx, &pb.AdminAct{What: pb.AdminAct_LEFT, UserId: user})
+		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LEFT, UserId: user})
 	}
 	seq := tx.EmitLast(said, key.User)
 	info := Info.Edit(tx)
@@ -233,7 +233,7 @@ func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, se
 		Attributes.Delete(tx, card)
 	}
 	putMember(tx, key, m)
-	CurrentMembers.Delete(tx, pb.PresentKey(key))
+	CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	info.Members--
 	tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogLeftRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId})
 }
@@ -260,7 +260,7 @@ func Dissolve(tx *entity.Tx, said entity.Message) {
 func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 	info := Info.Edit(tx)
 	most := MaxInvites.Of(tx)
-	for key := range CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: after}) {
+	for key := range CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: after}) {
 		if more = most == 0; more {
 			break
 		}
@@ -276,7 +276,7 @@ func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 // one of them, and the cursor of the next page; empty: there is none.
 func MembersAfter(v entity.Viewer, after uint64, limit int) (users []string, cursor string) {
 	last := uint64(0)
-	for key := range CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+	for key := range CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: after}) {
 		if len(users) == limit {
 			return users, entity.Cursor(last)
 		}

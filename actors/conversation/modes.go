@@ -23,7 +23,7 @@ func RequireUnprotected(v entity.Viewer, seq uint64) error {
 func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
 	if IsThread(v) {
-		above, err := entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: info.Under, Seq: info.Post})
+		above, err := entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: info.ParentId, Seq: info.Post})
 		return err != nil || above.Yes
 	}
 	wishes := info.GetProtectedBy()
@@ -37,15 +37,15 @@ func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 		return false
 	}
 	heard := entity.ReadScope{Intervals: m.Readable}.Last(math.MaxUint64)
-	return isCurrent(m) || slices.ContainsFunc(info.WishedAt, func(at uint64) bool { return at <= heard })
+	return isCurrent(m) || slices.ContainsFunc(info.ProtectedSeqs, func(at uint64) bool { return at <= heard })
 }
 
 // ClearProtection takes back the wish of a member, if they have one.
 func ClearProtection(info *pb.Conversation, number uint32) {
 	if i := slices.Index(info.ProtectedBy, number); i >= 0 {
 		info.ProtectedBy = slices.Delete(info.ProtectedBy, i, i+1)
-		if i < len(info.WishedAt) {
-			info.WishedAt = slices.Delete(info.WishedAt, i, i+1)
+		if i < len(info.ProtectedSeqs) {
+			info.ProtectedSeqs = slices.Delete(info.ProtectedSeqs, i, i+1)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func ClearProtection(info *pb.Conversation, number uint32) {
 // SetDiscreet decides whether a member shows the others what they read here, and that they type.
 // It reports whether that is a change.
 func SetDiscreet(tx *entity.Tx, m *pb.Member, on bool) (changed bool) {
-	key := pb.MarkerKey{Member: m.Number}
+	key := pb.ReadMarkerKey{Member: m.Number}
 	row := Markers.Edit(tx, key)
 	if row.Discreet == on {
 		return false
@@ -75,7 +75,7 @@ func Discreet(v entity.Viewer, m *pb.Member) bool {
 	if Of(v).GetDiscreet() == 0 {
 		return false // As in most conversations, so this saves a row.
 	}
-	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
+	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	return row.GetDiscreet()
 }
 

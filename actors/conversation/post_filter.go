@@ -17,7 +17,7 @@ const filterBlockSeqs = 256
 // A post that passes may still be revoked or deleted, so read it through the caller's ReadScope.
 type PostFilter struct {
 	reader   *Reader
-	parent   *pb.PostStandingResponse // in a thread
+	parent   *pb.PostAccessResponse // in a thread
 	settings map[uint64]*pb.PostSettings
 	loaded   map[uint64]bool // by seq / filterBlockSeqs
 	hidden   map[visibilityClass]bool

@@ -230,13 +230,13 @@ func (r *Reader) CanRead(e *entity.Event) bool {
 
 // Filter returns those of some events that the person may read. It asks all authors at once, so a command runs only twice.
 func (r *Reader) Filter(events []*entity.Event) []*entity.Event {
-	var asks []*pb.PostShownRequest
+	var asks []*pb.MayReadPostRequest
 	for _, e := range events {
 		if kind, may := r.admits(e); may && kind != 0 {
-			asks = append(asks, &pb.PostShownRequest{Author: e.By, Reader: r.who.User, Kind: kind})
+			asks = append(asks, &pb.MayReadPostRequest{Author: e.By, Reader: r.who.User, Kind: kind})
 		}
 	}
-	entity.AskAll[*pb.PostShownResponse](r.v, asks)
+	entity.AskAll[*pb.MayReadPostResponse](r.v, asks)
 	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.CanRead(e) })
 }
 
@@ -302,7 +302,7 @@ func (r *Reader) authorAllows(author string, kind pb.Readers_Kind) bool {
 	yes, known := r.shown[key]
 	if !known {
 		yes = entity.Once(r.v, key, func() bool { // A search meets the same people in hundreds of threads.
-			said, _ := entity.Ask[*pb.PostShownResponse](r.v, &pb.PostShownRequest{Author: author, Reader: r.who.User, Kind: kind})
+			said, _ := entity.Ask[*pb.MayReadPostResponse](r.v, &pb.MayReadPostRequest{Author: author, Reader: r.who.User, Kind: kind})
 			return said.GetYes()
 		})
 		if r.shown == nil {
@@ -338,17 +338,17 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 		return members
 	}
 	post := v.Event(seq)
-	var asks []*pb.PostShownRequest
+	var asks []*pb.MayReadPostRequest
 	var unsure []*pb.Member
 	for _, m := range members {
 		switch kind, may := NewReader(v, v.Person(m.UserId)).admits(post); {
 		case may && kind == 0:
 			they = append(they, m)
 		case may:
-			asks, unsure = append(asks, &pb.PostShownRequest{Author: post.By, Reader: m.UserId, Kind: kind}), append(unsure, m)
+			asks, unsure = append(asks, &pb.MayReadPostRequest{Author: post.By, Reader: m.UserId, Kind: kind}), append(unsure, m)
 		}
 	}
-	for i, said := range entity.AskAll[*pb.PostShownResponse](v, asks) {
+	for i, said := range entity.AskAll[*pb.MayReadPostResponse](v, asks) {
 		if said.Reply.GetYes() {
 			they = append(they, unsure[i])
 		}
@@ -378,7 +378,7 @@ func redaction(tx *entity.Tx, body entity.Message) entity.Redaction {
 // Likes returns how many people like a post or a comment, and whether a member does, who may be nil.
 func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool) {
 	all, _ := ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
-	i := slices.IndexFunc(all.GetEmoji(), func(r *pb.Reacting) bool { return r.Emoji == Like })
+	i := slices.IndexFunc(all.GetEmoji(), func(r *pb.EmojiTally) bool { return r.Emoji == Like })
 	if i < 0 {
 		return 0, false
 	}
@@ -398,7 +398,7 @@ func IsDateCancelled(v entity.Viewer, d *pb.Meetup_Date) bool {
 // HidesViews reports whether the caller, who is a member, is left out of the counts of views. With one subscriber a count is a read
 // receipt, and a least number of subscribers would not help: an owner can add accounts of their own.
 func HidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
-	if marker, _ := Markers.Get(tx, pb.MarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
+	if marker, _ := Markers.Get(tx, pb.ReadMarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
 		return true, nil
 	}
 	if me.AddedBy == 0 {
@@ -408,6 +408,6 @@ func HidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
 	if adder == "" {
 		return false, nil // They were erased.
 	}
-	blocked, err := entity.Ask[*pb.AvoidsResponse](tx, &pb.AvoidsRequest{UserId: adder})
+	blocked, err := entity.Ask[*pb.HasBlockedResponse](tx, &pb.HasBlockedRequest{UserId: adder})
 	return blocked.GetYes(), err
 }

@@ -35,7 +35,7 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 		Text: excerpt(cmp.Or(words, c.GetFile().GetName(), c.GetLink().GetTitle(), c.GetLink().GetUrl(), c.GetLocation().GetName())),
 	}
 	if IsThread(v) {
-		q.Under, q.Post = Of(v).Under, Of(v).Post
+		q.ParentId, q.Post = Of(v).ParentId, Of(v).Post
 	}
 	return q
 }

@@ -91,7 +91,7 @@ func EditMember(tx *entity.Tx, user string, edit func(*pb.Member)) {
 // see it. Their marker gets a new revision, by which a sync finds the dialog.
 func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 	if isCurrent(m) {
-		key := pb.MarkerKey{Member: m.Number}
+		key := pb.ReadMarkerKey{Member: m.Number}
 		Markers.Put(tx, key, Markers.Edit(tx, key))
 		tx.SignalAnonymous([]uint64{memberKey(tx, m.UserId).User}, &pb.OwnRightsChanged{})
 	}

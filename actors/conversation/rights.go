@@ -17,7 +17,7 @@ type Rights uint64
 
 const (
 	// defaultRights has the rights that every member has, unless they are taken away.
-	defaultRights Rights = 1<<pb.Right_SEND_PICTURES | 1<<pb.Right_SEND_FILMS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
+	defaultRights Rights = 1<<pb.Right_SEND_IMAGES | 1<<pb.Right_SEND_VIDEOS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
 		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT | 1<<pb.Right_ORGANISE | 1<<pb.Right_ADD_TO_ALBUMS
 	// ModeratorRights has the rights over other members and over the conversation. Admins have them by their rank.
 	ModeratorRights Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
@@ -31,8 +31,8 @@ const lastRight = pb.Right_ADD_TO_ALBUMS
 func describeRight(right pb.Right_Kind) string {
 	return [lastRight + 1]string{
 		pb.Right_SEND:            "send messages here",
-		pb.Right_SEND_PICTURES:   "send pictures here",
-		pb.Right_SEND_FILMS:      "send films here",
+		pb.Right_SEND_IMAGES:     "send pictures here",
+		pb.Right_SEND_VIDEOS:     "send films here",
 		pb.Right_SEND_VOICE:      "send voice messages here",
 		pb.Right_SEND_FILES:      "send files here",
 		pb.Right_SEND_POLLS:      "create polls here",
@@ -118,7 +118,7 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 
 // RequireNotDenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
 func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
-	if Denied(v, m).Has(right) || Of(v).GetUnder() != 0 && m.UserId != "" && deniedByTribe(v, m).Has(right) {
+	if Denied(v, m).Has(right) || Of(v).GetParentId() != 0 && m.UserId != "" && deniedByTribe(v, m).Has(right) {
 		return RequireRight(v, m, right)
 	}
 	return nil
@@ -142,7 +142,7 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 		return 0
 	}
 	rights := granted(info, m) &^ denied(v, info, m)
-	if info.Under != 0 && m.UserId != "" {
+	if info.ParentId != 0 && m.UserId != "" {
 		if ModeratesParentTribe(v, m.UserId) {
 			rights |= NewRights(pb.Right_DELETE_MESSAGES)
 		}
@@ -225,7 +225,7 @@ func restricted(v entity.Viewer, m *pb.Member) Rights {
 
 // ModeratesParentTribe reports whether this is a group of a tribe, and somebody moderates that tribe.
 func ModeratesParentTribe(v entity.Viewer, user string) bool {
-	return Of(v).GetUnder() != 0 && ParentTribeStatus(v, user).GetModerates()
+	return Of(v).GetParentId() != 0 && ParentTribeStatus(v, user).GetModerates()
 }
 
 // deniedByTribe returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
@@ -237,7 +237,7 @@ func deniedByTribe(v entity.Viewer, m *pb.Member) Rights {
 }
 
 // ParentTribeStatus asks the tribe of a group what somebody is there. Without an answer it is nil.
-func ParentTribeStatus(v entity.Viewer, user string) *pb.TribeStandingResponse {
-	above, _ := entity.Ask[*pb.TribeStandingResponse](v, &pb.TribeStandingRequest{ConversationId: Of(v).Under, UserId: user})
+func ParentTribeStatus(v entity.Viewer, user string) *pb.TribeMemberStatusResponse {
+	above, _ := entity.Ask[*pb.TribeMemberStatusResponse](v, &pb.TribeMemberStatusRequest{ConversationId: Of(v).ParentId, UserId: user})
 	return above
 }

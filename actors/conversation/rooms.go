@@ -13,7 +13,7 @@ import (
 // The tables that decide who may enter a room. The feature rooms writes them.
 var (
 	Rooms        = entity.OneRow[pb.Room]()
-	RoomStatuses = entity.TableBy[pb.RoomStandingKey]()
+	RoomStatuses = entity.TableBy[pb.RoomStatusKey]()
 )
 
 // MaxRoomCapacity is the size of a room, unless its admins choose less.
@@ -34,21 +34,21 @@ func ErrRoomNotFound() error {
 }
 
 // RoomStatusOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
-func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStanding {
-	if s, ok := RoomStatuses.Get(v, pb.RoomStandingKey(memberKey(v, user))); ok && s.UserId == user {
+func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStatus {
+	if s, ok := RoomStatuses.Get(v, pb.RoomStatusKey(memberKey(v, user))); ok && s.UserId == user {
 		return s
 	}
 	return nil
 }
 
 // RequireNotBannedFromRoom returns an error if there is no room, or somebody is banned from it.
-func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomStanding, error) {
+func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomStatus, error) {
 	room, ok := Rooms.Get(v)
 	if !ok {
 		return nil, nil, ErrRoomNotFound()
 	}
 	standing := RoomStatusOf(v, user)
-	if standing.GetKind() == pb.RoomStanding_BANNED {
+	if standing.GetKind() == pb.RoomStatus_BANNED {
 		return nil, nil, errBannedFromRoom()
 	}
 	return room, standing, nil
@@ -71,13 +71,13 @@ func RequireRoomAccess(v entity.Viewer, user string) (*entity.RoomAccess, error)
 	if user == room.OwnerId {
 		return moderating, nil
 	}
-	said, err := entity.Ask[*pb.RoomVisitorResponse](v, &pb.RoomVisitorRequest{UserId: user, OwnerId: room.OwnerId})
+	said, err := entity.Ask[*pb.MayEnterRoomResponse](v, &pb.MayEnterRoomRequest{UserId: user, OwnerId: room.OwnerId})
 	switch {
 	case err != nil:
 		return nil, err
 	case said.TooYoung:
 		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
-	case standing.GetKind() == pb.RoomStanding_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
+	case standing.GetKind() == pb.RoomStatus_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
 		return moderating, nil
 	}
 	return &entity.RoomAccess{Capacity: RoomCapacity(v, room), Blocked: said.Blocked}, nil
@@ -90,7 +90,7 @@ func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	if user == room.OwnerId {
 		return nil
 	}
-	owner, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: room.OwnerId, Towards: user})
+	owner, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: room.OwnerId, Towards: user})
 	if owner.GetBlocks() || owner.GetMinor() && !owner.Knows {
 		return errBannedFromRoom()
 	}

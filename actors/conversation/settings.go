@@ -66,7 +66,7 @@ func Validate(p *policy.Policy, info *pb.Conversation) error {
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:
 		return entity.Errorf(entity.Invalid, "only admins may post in a channel")
 	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return NewRights(r)&defaultRights == 0 }):
-		return entity.Errorf(entity.Invalid, "only the rights from SEND_PICTURES to COMMENT, ORGANISE and ADD_TO_ALBUMS can be withheld")
+		return entity.Errorf(entity.Invalid, "only the rights from SEND_IMAGES to COMMENT, ORGANISE and ADD_TO_ALBUMS can be withheld")
 	}
 	for _, r := range []pb.Role{info.Permissions.Send, info.Permissions.Invite, info.Permissions.ChangeInfo, info.Permissions.Pin} {
 		if pb.Role_name[int32(r)] == "" {

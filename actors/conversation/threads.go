@@ -18,17 +18,17 @@ var Comments = entity.TableBy[pb.CommentKey]()
 func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
 
 // ParentPostAccess returns what the tribe or page says about somebody and the post of this thread. Without an answer they may do nothing.
-func ParentPostAccess(v entity.Viewer, userID string) *pb.PostStandingResponse {
+func ParentPostAccess(v entity.Viewer, userID string) *pb.PostAccessResponse {
 	info := Of(v)
 	if info.GetDissolvedAt() != 0 {
 		return nil
 	}
-	said, _ := entity.Ask[*pb.PostStandingResponse](v, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: userID})
+	said, _ := entity.Ask[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: info.ParentId, Seq: info.Post, UserId: userID})
 	return said
 }
 
 // RequireCommenter returns an error that says why somebody cannot comment on a post, if they cannot.
-func RequireCommenter(above *pb.PostStandingResponse) error {
+func RequireCommenter(above *pb.PostAccessResponse) error {
 	switch {
 	case !above.GetReads():
 		return ErrPostNotFound()
@@ -73,7 +73,7 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 		Members.Put(tx, key, row)
 		info.LatestFrom = 1
 		Info.Put(tx, info)
-		tx.Tell(tx.Caller().Ref(), &pb.LeadToPageRequest{UserId: me.UserId, ConversationId: tx.Self().ID})
+		tx.Tell(tx.Caller().Ref(), &pb.LinkPageRequest{UserId: me.UserId, ConversationId: tx.Self().ID})
 	}
 	return me, nil
 }
@@ -101,7 +101,7 @@ func threadScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	return scope
 }
 
-func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) bool {
+func (r *Reader) hidesComment(e *entity.Event, above *pb.PostAccessResponse) bool {
 	switch {
 	case e == nil || e.By == r.who.User:
 		return false
@@ -119,8 +119,8 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) b
 
 // CommentReaders returns as whom members read the comments on a post. No moderator reads those on a post for fewer, so there
 // a minor sees only what friends have written.
-func CommentReaders(above *pb.PostStandingResponse) pb.Readers_Kind {
-	if above.GetForFewer() {
+func CommentReaders(above *pb.PostAccessResponse) pb.Readers_Kind {
+	if above.GetRestricted() {
 		return pb.Readers_CHOSEN
 	}
 	return pb.Readers_MEMBERS
@@ -128,7 +128,7 @@ func CommentReaders(above *pb.PostStandingResponse) pb.Readers_Kind {
 
 // forEarlierReaders reports whether a comment was allowed before its post got more readers. A post with comments gets none, but the
 // two may have crossed: each asks the other's entity. Nor do the new readers learn who has written one that was deleted before.
-func forEarlierReaders(v entity.Viewer, e *entity.Event, above *pb.PostStandingResponse) bool {
+func forEarlierReaders(v entity.Viewer, e *entity.Event, above *pb.PostAccessResponse) bool {
 	if above.Widened == 0 || !isMessage(e) {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 // so that a message needs no row for each member.
 
 // Markers has how far each member has read.
-var Markers = entity.TableBy[pb.MarkerKey]()
+var Markers = entity.TableBy[pb.ReadMarkerKey]()
 
 // Mentions lists the members whom each message mentions. The feature receipts writes it.
 var Mentions = entity.TableBy[pb.MentionsKey]()
@@ -23,9 +23,9 @@ var MaxMentionNotices = policy.NewInt("max_mention_notices", 5, policy.Setting[i
 	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
 
 var (
-	bitmaps        = entity.TableBy[pb.MarkedKey]()
-	lastExpired    = entity.OneRow[pb.Expired]()
-	recentlyHidden = entity.TableBy[pb.HiddenLatelyKey]()
+	bitmaps        = entity.TableBy[pb.MessageBitmapKey]()
+	lastExpired    = entity.OneRow[pb.ExpiryWatermark]()
+	recentlyHidden = entity.TableBy[pb.RecentlyHiddenKey]()
 )
 
 const (
@@ -86,14 +86,14 @@ func ReadPosition(v *entity.View, m *pb.Member) Position {
 // next message moves the marker, so there is none by them after it, and ReadPosition does not have
 // to search. In most conversations most members only read.
 func isLurker(v entity.Viewer, m *pb.Member) bool {
-	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
+	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	return row.GetWrote() == 0 || row.Ordinal >= row.Wrote+OwnMessageLookahead
 }
 
 // readFrom returns how far a member has read, without considering what they have written
 // since. Expired messages, and those from before they joined, count as read.
 func readFrom(v *entity.View, m *pb.Member) Position {
-	row, _ := Markers.Get(v, pb.MarkerKey{Member: m.Number})
+	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	gone, _ := lastExpired.Get(v)
 	at := later(Position{row.GetRead(), row.GetOrdinal()}, Position{m.Since, m.JoinedOrdinal})
 	return later(at, Position{gone.GetSeq(), gone.GetOrdinal()})
@@ -110,7 +110,7 @@ func RecordOwnMessage(tx *entity.Tx, m *pb.Member) {
 
 // advanceToOwn moves the marker of a member to a message that they have written.
 func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
-	row := Markers.Edit(tx, pb.MarkerKey{Member: m.Number})
+	row := Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number})
 	row.Wrote = own.Ordinal
 	advance(tx, m, row, own)
 }
@@ -118,13 +118,13 @@ func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
 // AdvanceMarker moves the marker of a member forward. Marks before it are no longer needed, and
 // are deleted in whole blocks.
 func AdvanceMarker(tx *entity.Tx, m *pb.Member, to Position) {
-	advance(tx, m, Markers.Edit(tx, pb.MarkerKey{Member: m.Number}), to)
+	advance(tx, m, Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number}), to)
 }
 
-func advance(tx *entity.Tx, m *pb.Member, row *pb.Marker, to Position) {
+func advance(tx *entity.Tx, m *pb.Member, row *pb.ReadMarker, to Position) {
 	was := row.Ordinal / markBlock
 	row.Read, row.Ordinal = to.Seq, to.Ordinal
-	Markers.Put(tx, pb.MarkerKey{Member: m.Number}, row)
+	Markers.Put(tx, pb.ReadMarkerKey{Member: m.Number}, row)
 	now := to.Ordinal / markBlock
 	if now == was {
 		return
@@ -133,7 +133,7 @@ func advance(tx *entity.Tx, m *pb.Member, row *pb.Marker, to Position) {
 		bitmaps.DeleteRange(tx, markKey(m.Number, what, 0), markKey(m.Number, what, now))
 	}
 	if gone, ok := lastExpired.Get(tx); ok {
-		Hidden.DeleteRange(tx, pb.HiddenKey{Member: m.Number}, pb.HiddenKey{Member: m.Number, Seq: gone.Seq + 1})
+		Hidden.DeleteRange(tx, pb.HiddenMessageKey{Member: m.Number}, pb.HiddenMessageKey{Member: m.Number, Seq: gone.Seq + 1})
 	}
 }
 
@@ -163,8 +163,8 @@ func MarkRevoked(tx *entity.Tx, seq uint64) {
 	}
 }
 
-func markKey(member uint32, what mark, block uint64) pb.MarkedKey {
-	return pb.MarkedKey{Member: member, Mark: uint32(what), Block: block}
+func markKey(member uint32, what mark, block uint64) pb.MessageBitmapKey {
+	return pb.MessageBitmapKey{Member: member, Mark: uint32(what), Block: block}
 }
 
 // setMark sets or clears a mark of one message.
@@ -197,7 +197,7 @@ type marks map[uint64]*[markBlock / 8]byte
 // to gone and mentioned. It uses one scan for both, because most members have no marks.
 func readMarks(v *entity.View, member uint32, after, through uint64, gone, mentioned marks) {
 	first, last := (after+1)/markBlock, through/markBlock
-	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MarkedKey{Member: member + 1}) {
+	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MessageBitmapKey{Member: member + 1}) {
 		switch {
 		case key.Block < first || key.Block > last:
 		case mark(key.Mark) == markGone:

@@ -56,7 +56,7 @@ func (c *verifier) members() {
 		if n := len(m.Readable); n > 0 {
 			last = m.Readable[n-1]
 		}
-		if here, ok := CurrentMembers.Get(c, pb.PresentKey(key)); ok != isCurrent(m) || ok && here.From != last.From {
+		if here, ok := CurrentMembers.Get(c, pb.CurrentMemberKey(key)); ok != isCurrent(m) || ok && here.From != last.From {
 			c.report("member %d is present in one table and not, or otherwise, in another", m.Number)
 		}
 		if Admins.Has(c, pb.StaffKey(key)) != (m.Role >= pb.Role_ADMIN) {

@@ -82,7 +82,7 @@ const requestBytes = 24
 // Loaded requests take at most half of maxRequestBytes, so that there is room for new ones.
 const maxLoadedRequests = 16 << 10
 
-var requestTable = TableBy[pb.RequestedKey]()
+var requestTable = TableBy[pb.StoredReplyKey]()
 
 func bucketOf(t time.Time) uint32 { return uint32(t.Unix() / (bucketHours * 3600)) }
 
@@ -243,7 +243,7 @@ func (q *dedupCache) walk(m *Memory, oldest uint32, k requestKey, yield func(k r
 }
 
 func decodeRequestRecord(k requestKey, bucket uint32, val []byte) *requestRecord {
-	var row pb.Requested
+	var row pb.StoredReply
 	if err := row.UnmarshalVT(val); err != nil {
 		panic(storageFault{fmt.Errorf("decode a stored request: %w", err)})
 	}
@@ -315,7 +315,7 @@ func (q *dedupCache) save(m *Memory, tx *Tx, writes []Write) []Write {
 
 // row returns the row of a request. reply is nil if r has an encoded one.
 func (q *dedupCache) row(m *Memory, r requestRecord, reply Message) Write {
-	// A pb.Requested, encoded here so that r.reply can be a part of it: 3 → 1 allocs.
+	// A pb.StoredReply, encoded here so that r.reply can be a part of it: 3 → 1 allocs.
 	size := len(r.reply)
 	if reply != nil {
 		size = reply.SizeVT()

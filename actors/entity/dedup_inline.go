@@ -182,7 +182,7 @@ func (a *replyIndex) load(m *Memory, q *dedupCache, tx *Tx, from uint32) {
 		return
 	}
 	q.walk(m, from, requestKey{}, func(k requestKey, bucket uint32, val []byte) bool {
-		var row pb.Requested
+		var row pb.StoredReply
 		if err := row.UnmarshalVT(val); err != nil {
 			panic(storageFault{err})
 		}

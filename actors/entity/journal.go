@@ -105,7 +105,7 @@ type JournalEntry struct {
 }
 
 // Progress says how far a consumer has come.
-type Progress = pb.Progress
+type Progress = pb.ConsumerProgress
 
 var journals = TableBy[pb.JournalKey]()
 

@@ -18,12 +18,12 @@ var (
 		About: "is how long the result of a request id is stored. 24 h at least: a phone may be offline for a day."})
 	RecoveryWindow = policy.NewDuration("recovery_window", 30*day, policy.Setting[time.Duration]{Min: day, Max: 366 * day,
 		About: "is how long a log keeps changes (joins, edits, pins), and so how long a client can be offline and still recover."})
-	MessageTTL = policy.NewDuration("message_life", policy.Unlimited, policy.Setting[time.Duration]{Min: day, Max: policy.Unlimited,
+	MessageTTL = policy.NewDuration("message_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: day, Max: policy.Unlimited,
 		Profiles: map[string]time.Duration{"easemob": 180 * day},
 		Promised: map[string][2]time.Duration{"easemob": {3 * day, 180 * day}, "chatters": {policy.Unlimited, policy.Unlimited}},
 		About: "is how long messages are kept; then they are deleted for everybody, within an hour. Conversations can choose less. " +
 			"easemob: 180 d, the longest time of its plans; chatters: until people delete them."})
-	DeadLetterTTL = policy.NewDuration("dead_letter_life", 30*day, policy.Setting[time.Duration]{Min: day, Max: 90 * day,
+	DeadLetterTTL = policy.NewDuration("dead_letter_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 90 * day,
 		About: "is how long a command that could not be run is kept, so that it can be replayed. 30 d: enough for a new version that can run it."})
 
 	// The smallest values still let a Step write a row for each of 500 members and send each
@@ -47,7 +47,7 @@ var (
 
 	TokenLeeway = policy.NewDuration("token_leeway", 30*time.Second, policy.Setting[time.Duration]{Min: 0, Max: 5 * time.Minute,
 		About: "is how much the clock of the server that issues tokens may differ from this one. 30 s: NTP is far more exact, and the clocks of phones do not matter."})
-	TokenMaxTTL = policy.NewDuration("token_max_life", 30*day, policy.Setting[time.Duration]{Min: time.Minute, Max: 3660 * day,
+	TokenMaxTTL = policy.NewDuration("token_max_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Minute, Max: 3660 * day,
 		Profiles: map[string]time.Duration{"dev": 3660 * day, "bench": 3660 * day},
 		About:    "bounds the lifetime of tokens. 30 d: a stolen token works no longer than this. Tokens of a few hours that are refreshed are better."})
 )

@@ -30,19 +30,19 @@ func TestLimits_ValidInEveryProfile(t *testing.T) {
 func TestLimits_DefaultToProfileValue(t *testing.T) {
 	p, _ := policy.Profile("kaliu")
 	if got := TokenMaxTTL.Of(&p); got != 30*day {
-		t.Errorf("token_max_life is %v in kaliu, want 30 days", got)
+		t.Errorf("token_max_ttl is %v in kaliu, want 30 days", got)
 	}
 	dev, _ := policy.Profile("dev")
 	if got := TokenMaxTTL.Of(&dev); got != 3660*day {
-		t.Errorf("token_max_life is %v in dev, want 3,660 days", got)
+		t.Errorf("token_max_ttl is %v in dev, want 3,660 days", got)
 	}
-	k := policy.KeyOf("token_max_life")
+	k := policy.KeyOf("token_max_ttl")
 	if k.Owner != "actors/entity" || k.In("dev") != any(3660*day) || k.Value(&p) != any(30*day) {
 		t.Errorf("%+v is not what is known of it", k)
 	}
 	k.Set(&p, time.Hour)
 	if got := TokenMaxTTL.Of(&p); got != time.Hour || TokenLeeway.Of(&p) != 30*time.Second {
-		t.Errorf("token_max_life is %v once it was set to an hour, and token_leeway %v", got, TokenLeeway.Of(&p))
+		t.Errorf("token_max_ttl is %v once it was set to an hour, and token_leeway %v", got, TokenLeeway.Of(&p))
 	}
 }
 

@@ -547,7 +547,7 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
 	p.Ended = scope.Intervals[len(scope.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)
-	p.Epoch = v.epochOf(incarnation, origin.GetStamp())
+	p.Epoch = v.epochOf(incarnation, origin.GetRevision())
 	return p
 }
 

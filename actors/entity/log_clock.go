@@ -15,9 +15,9 @@ import (
 // server remembers such times, and Steps count the age of these events from the correction.
 
 // ClockLag is a period during which the server's clock was behind.
-type ClockLag = pb.Lag
+type ClockLag = pb.ClockLag
 
-var clockCorrections = OneRow[pb.Past]() // only if there was such a clock
+var clockCorrections = OneRow[pb.LogTimeBound]() // only if there was such a clock
 
 // recordClockCorrection stores it if the last event has a time in the future, and runs the hooks of OnClockBack.
 func (tx *Tx) recordClockCorrection() {
@@ -26,7 +26,7 @@ func (tx *Tx) recordClockCorrection() {
 		return
 	}
 	if past, ok := clockCorrections.Get(tx); !ok || past.Through < tx.head.Seq || past.At > now {
-		clockCorrections.Put(tx, &pb.Past{Through: tx.head.Seq, At: now})
+		clockCorrections.Put(tx, &pb.LogTimeBound{Through: tx.head.Seq, At: now})
 		for _, undo := range tx.reg.onClockBack[tx.ref.Kind] {
 			undo(tx)
 		}

@@ -40,7 +40,7 @@ type Redaction uint8
 const (
 	RedactNone   Redaction = iota
 	RedactAuthor           // it has no author, not even in the log
-	RedactToStub           // they get pb.Veiled in its place, and read the log if their ReadScope allows it
+	RedactToStub           // they get pb.Stub in its place, and read the log if their ReadScope allows it
 )
 
 // ForAudience returns an event as its audience receives it.
@@ -55,7 +55,7 @@ func (r *Registry) ForAudience(e *Event) *Event {
 func (v *View) Stub(e *Event) *Event { return v.reg.stub(e) }
 
 func (r *Registry) stub(e *Event) *Event {
-	body := &pb.Veiled{}
+	body := &pb.Stub{}
 	return &Event{Ref: e.Ref, Seq: e.Seq, Revision: e.Revision, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, LastFor: e.LastFor}
 }
 

@@ -48,7 +48,7 @@ func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnatio
 	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol)
 	v.readLast().prefetch = prefetchRange(rows, v.key(origins.num, nil), logStatePrefetch)
 	origin, _ := origins.Get(v)
-	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), Epoch: v.epochOf(incarnation, origin.GetStamp()), PushToMembers: v.pushToMembers()}, nil
+	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), Epoch: v.epochOf(incarnation, origin.GetRevision()), PushToMembers: v.pushToMembers()}, nil
 }
 
 // Position returns the position of a viewer who receives the events and has missed none.

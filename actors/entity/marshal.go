@@ -9,11 +9,11 @@ import (
 // Calls and events can be encoded, to send them to another server. Only Call.Canceled is not
 // encoded, because it has a meaning only in this process.
 
-func encodeRef(r Ref) *pb.CarriedRef {
-	return &pb.CarriedRef{Tenant: uint32(r.Tenant), Kind: r.Kind, Id: r.ID}
+func encodeRef(r Ref) *pb.PeerRef {
+	return &pb.PeerRef{Tenant: uint32(r.Tenant), Kind: r.Kind, Id: r.ID}
 }
 
-func decodeRef(e *pb.CarriedRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
+func decodeRef(e *pb.PeerRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
 
 // Marshal encodes a call.
 func (c *Call) Marshal() ([]byte, error) {
@@ -21,7 +21,7 @@ func (c *Call) Marshal() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the request of %s: %w", c.Method.Name, err)
 	}
-	return (&pb.CarriedCall{
+	return (&pb.PeerCall{
 		Method: c.Method.Name, To: encodeRef(c.To), User: c.Caller.User, UserNumber: c.Caller.Number,
 		Device: c.Caller.Device, RequestId: c.RequestID, Request: request,
 	}).MarshalVT()
@@ -30,7 +30,7 @@ func (c *Call) Marshal() ([]byte, error) {
 // UnmarshalCall decodes a call. If this server does not know the method, the error is
 // Unsupported.
 func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
-	var carried pb.CarriedCall
+	var carried pb.PeerCall
 	if err := carried.UnmarshalVT(b); err != nil {
 		return nil, fmt.Errorf("decode a call: %w", err)
 	}
@@ -48,10 +48,10 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 
 // Marshal encodes an event or a signal, with its audience.
 func (e *Event) Marshal() ([]byte, error) {
-	carried := &pb.CarriedEvent{
-		Of: encodeRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
+	carried := &pb.PeerEvent{
+		Of: encodeRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Revision: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
 		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.LastFor,
-		Veiled: e.Stubbed,
+		Stub: e.Stubbed,
 	}
 	if e.Audience != nil {
 		carried.Audience, carried.Users, carried.Watchers = true, e.Audience.Users, e.Audience.Subscribers
@@ -68,13 +68,13 @@ func (e *Event) Marshal() ([]byte, error) {
 // UnmarshalEvent decodes an event or a signal. If this server does not know its type, it
 // becomes Unreadable.
 func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
-	var carried pb.CarriedEvent
+	var carried pb.PeerEvent
 	if err := carried.UnmarshalVT(b); err != nil {
 		return nil, fmt.Errorf("decode an event: %w", err)
 	}
 	e := &Event{
-		Ref: decodeRef(carried.Of), Seq: carried.Seq, Revision: carried.Stamp, At: carried.At, By: carried.By, LastFor: carried.Leaving,
-		Type: r.events.byNumber[carried.Type], Stubbed: carried.Veiled,
+		Ref: decodeRef(carried.Of), Seq: carried.Seq, Revision: carried.Revision, At: carried.At, By: carried.By, LastFor: carried.Leaving,
+		Type: r.events.byNumber[carried.Type], Stubbed: carried.Stub,
 	}
 	e.header = header{
 		class: carried.Class, ordinal: carried.Ordinal, prev: carried.Prev, by: carried.Author, keyID: carried.KeyId,

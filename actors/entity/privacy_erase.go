@@ -204,7 +204,7 @@ func (e *eraser) fieldMatches(t protoreflect.MessageType, path string, val []byt
 // RelatedEntities returns the next entities that may have rows about the user of this entity, beginning
 // after a position. It follows the user's own rows: each part CONVERSATION or ENTITY of a key names
 // such an entity, and each part USER the conversation of the pair. So every feature that stores
-// something about a user elsewhere needs a row here that leads to it, if only a pb.Trace.
+// something about a user elsewhere needs a row here that leads to it, if only a pb.DataLocation.
 //
 // user is the user's own id. Traces reads at most 'most' rows. next is where the next page begins;
 // nil: this was the last one.

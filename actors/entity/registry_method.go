@@ -92,9 +92,9 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	return &Method{
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
-		ReservedBytes: int(op.GetBorrowsKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
+		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
-		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetGuesses())),
+		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		creates:       op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
@@ -140,9 +140,9 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 		return nil, fmt.Errorf("%s is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS", name)
 	case p.command != nil && readOnly:
 		return nil, fmt.Errorf("%s is a Command, so its rpc must not have option idempotency_level = NO_SIDE_EFFECTS", name)
-	case op.GetUnnoted() && retryable:
+	case op.GetNoRequestId() && retryable:
 		return nil, fmt.Errorf("%s is unnoted, so its request must have no request_id", name)
-	case !readOnly && !m.Internal && !retryable && !op.GetUnnoted():
+	case !readOnly && !m.Internal && !retryable && !op.GetNoRequestId():
 		return nil, fmt.Errorf("%s: the request of a command needs a request_id", name)
 	case m.page && m.On != pb.Kind_CONVERSATION:
 		return nil, fmt.Errorf("%s: a page is a CONVERSATION", name)

@@ -36,18 +36,18 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"with one name twice", func(b *pb.Table) { b.Key = parts{text, text} }, "write names: [text, text] with a word for each"},
 		{"with names", func(b *pb.Table) { b.Key, b.Names = parts{text, text}, []string{"city", "street"} }, ""},
 
-		{"with a message and none in its key", func(b *pb.Table) { b.Life = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or life: WITH_ENTITY"},
-		{"with its message", func(b *pb.Table) { b.Life, b.Key = pb.Table_WITH_MESSAGE, parts{member, seq} }, ""},
-		{"for a time and without one", func(b *pb.Table) { b.Life, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "has rows for a time if its key begins with HOUR"},
+		{"with a message and none in its key", func(b *pb.Table) { b.Retention = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or life: WITH_ENTITY"},
+		{"with its message", func(b *pb.Table) { b.Retention, b.Key = pb.Table_WITH_MESSAGE, parts{member, seq} }, ""},
+		{"for a time and without one", func(b *pb.Table) { b.Retention, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "has rows for a time if its key begins with HOUR"},
 		{"by the hour and for good", func(b *pb.Table) { b.Key = parts{hour} }, "has rows for a time if its key begins with HOUR"},
-		{"for how long", func(b *pb.Table) { b.Life, b.Key = pb.Table_FOR_A_TIME, parts{hour} }, "does not say for how long rows are kept"},
-		{"for a time", func(b *pb.Table) { b.Life, b.Key, b.Keep = pb.Table_FOR_A_TIME, parts{hour}, "request_window" }, ""},
+		{"for how long", func(b *pb.Table) { b.Retention, b.Key = pb.Table_FOR_A_TIME, parts{hour} }, "does not say for how long rows are kept"},
+		{"for a time", func(b *pb.Table) { b.Retention, b.Key, b.Keep = pb.Table_FOR_A_TIME, parts{hour}, "request_window" }, ""},
 		{"kept by what no policy has", func(b *pb.Table) { b.At, b.Keep = "at", "for_ever" }, `has keep: "for_ever", which is no time in a policy`},
 		{"kept by what is no time", func(b *pb.Table) { b.At, b.Keep = "at", "page_items" }, `has keep: "page_items", which is no time in a policy`},
 		{"kept from no time on", func(b *pb.Table) { b.Keep = "request_window" }, `does not say from when on`},
 		{"kept from what is no time", func(b *pb.Table) { b.At = "by" }, `has at: "by", which is no field with a time`},
 		{"that says when it ends", func(b *pb.Table) { b.At = "at" }, ""},
-		{"that says when its message ends", func(b *pb.Table) { b.At, b.Life, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for life: WITH_ENTITY"},
+		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for life: WITH_ENTITY"},
 
 		{"of a person", func(b *pb.Table) { b.Person, b.Erase = "user_id", pb.Erase_DELETE }, ""},
 		{"that nobody has submitted", func(b *pb.Table) { b.Submitted = true }, "write USER in its key"},
@@ -58,7 +58,7 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"of two", func(b *pb.Table) { b.Person, b.Key = "by", parts{member} }, "names a person in its key and in person"},
 		{"that keeps a name", func(b *pb.Table) { b.Person = "user_id" }, `keeps rows with the user id in "user_id" when that person is erased; write erase: DELETE`},
 	} {
-		table := &pb.Table{Number: 1, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
+		table := &pb.Table{Number: 1, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
 		c.change(table)
 		got, _ := checked(t, func(f *descriptorpb.FileDescriptorProto) {
 			declare(f, "First", pb.E_Table, table, field("user_id", 1, descriptorpb.FieldDescriptorProto_TYPE_STRING),
@@ -72,7 +72,7 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 
 func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 	whole := func(number uint32) *pb.Table {
-		return &pb.Table{Number: number, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
+		return &pb.Table{Number: number, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
 	}
 	for _, c := range []struct {
 		name   string
@@ -86,7 +86,7 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; what is new has since: 1"},
 		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},
 		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second does not say what its data is kept for"},
-		{"without life", func(b *pb.Table) { b.Life = 0 }, "table Second does not say when a row goes; write life: WITH_ENTITY,"},
+		{"without life", func(b *pb.Table) { b.Retention = 0 }, "table Second does not say when a row goes; write life: WITH_ENTITY,"},
 		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second does not say what happens when a person is erased"},
 	} {
 		second := whole(2)
@@ -135,7 +135,7 @@ func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
 		{"kithchess", 0x7000, "kithchess.Thing has the number 0x7000, which is for Kith"},
 	} {
 		table, event := checkedIn(t, c.pkg, func(f *descriptorpb.FileDescriptorProto) {
-			declare(f, "Thing", pb.E_Table, &pb.Table{Number: c.number, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP})
+			declare(f, "Thing", pb.E_Table, &pb.Table{Number: c.number, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP})
 			proto.SetExtension(f.MessageType[0].Options, pb.E_Event, &pb.EventType{Number: c.number, Class: pb.Class_CHANGE, Since: 1})
 		})
 		for what, got := range map[string]string{"table": table, "event": event} {
@@ -169,7 +169,7 @@ func TestSchema_RejectsMapFields(t *testing.T) {
 		f.MessageType = append(f.MessageType, &descriptorpb.DescriptorProto{
 			Name: proto.String("Inner"), Field: []*descriptorpb.FieldDescriptorProto{words}, NestedType: []*descriptorpb.DescriptorProto{entry},
 		})
-		declare(f, "Row", pb.E_Table, &pb.Table{Number: 1, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}, inner)
+		declare(f, "Row", pb.E_Table, &pb.Table{Number: 1, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}, inner)
 		declare(f, "Fact", pb.E_Event, &pb.EventType{Number: 1, Class: pb.Class_CHANGE, Since: 1}, inner)
 	})
 	for what, got := range map[string]string{"Row": tables, "Fact": events} {

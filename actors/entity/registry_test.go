@@ -140,7 +140,7 @@ func TestRegistry_ReportsProtoMismatches(t *testing.T) {
 		{"a hook before a query", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *LookRequest) error { return nil })), "Before(kith.test.LookRequest): there is no such command"},
 		{"a hook before nothing", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *Said) error { return nil })), "there is no such command"},
 		{"a hook after no event", with(logs, entity.Command(do), entity.After(func(*entity.Tx, *DoRequest) error { return nil })), "After(kith.test.DoRequest): it is no event"},
-		{"a consumer of a signal", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pulsed{}}})), "the consumer x wants Pulsed, which is no event in a log"},
+		{"a consumer of a signal", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pinged{}}})), "the consumer x wants Pinged, which is no event in a log"},
 		{"two consumers of one name", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "clerk"})), `the consumer "clerk" needs a name of its own`},
 		{"a kind without rules", with(entity.Command(do)), "Counters.Mine: USER has no rules"},
 		{"a kind with rules twice", with(logs, logs, entity.Command(do)), "USER has rules already"},

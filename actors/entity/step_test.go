@@ -360,7 +360,7 @@ func TestEmit_EventAndSignalTypesAreDistinct(t *testing.T) {
 		tx.Signal(body)
 		return nil
 	})))
-	for id, b := range map[string]entity.Message{"emit": &Pulsed{}, "signal": &Said{}, "neither": &Count{}} {
+	for id, b := range map[string]entity.Message{"emit": &Pinged{}, "signal": &Said{}, "neither": &Count{}} {
 		body = b
 		if out := w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: id})); out.Panic == "" {
 			t.Errorf("%s: %s", id, spell(out))

@@ -14,9 +14,9 @@ import (
 const nodeShard = 0xFFFF
 
 var (
-	lastCommit   = OneRow[pb.Stamped]()
-	tenantTable  = TableBy[pb.TenantedKey]()
-	clusterNotes = TableBy[pb.ClusterNoteKey]()
+	lastCommit   = OneRow[pb.LastCommit]()
+	tenantTable  = TableBy[pb.TenantNumberKey]()
+	clusterNotes = TableBy[pb.ClusterStateKey]()
 )
 
 func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
@@ -36,9 +36,9 @@ type CommitMeta struct {
 
 // RevisionRow returns the write that stores the number and the time of a commit.
 func RevisionRow(revision uint64, m CommitMeta) Write {
-	row := pb.Stamped{
-		Stamp: revision, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Uptime.Milliseconds())), Vouched: m.Synced, Recall: m.Refiring,
-		Followers: m.Consumers, Doubted: m.UncertainSince, Lags: m.Lags,
+	row := pb.LastCommit{
+		Revision: revision, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Uptime.Milliseconds())), ClockSynced: m.Synced, Recall: m.Refiring,
+		Consumers: m.Consumers, UntrustedSince: m.UncertainSince, Lags: m.Lags,
 	}
 	val, err := row.MarshalVT()
 	if err != nil {
@@ -54,48 +54,48 @@ func ReadRevision(rows Reader) (revision uint64, m CommitMeta, err error) {
 	if err != nil || !ok {
 		return 0, m, err
 	}
-	var row pb.Stamped
+	var row pb.LastCommit
 	if err := row.UnmarshalVT(val); err != nil {
 		return 0, m, err
 	}
 	up := time.Duration(row.Up) * time.Millisecond
-	return row.Stamp, CommitMeta{
-		At: time.UnixMilli(row.At), Boot: row.Boot, Uptime: up, Synced: row.Vouched, Refiring: row.Recall,
-		Consumers: row.Followers, UncertainSince: row.Doubted, Lags: row.Lags,
+	return row.Revision, CommitMeta{
+		At: time.UnixMilli(row.At), Boot: row.Boot, Uptime: up, Synced: row.ClockSynced, Refiring: row.Recall,
+		Consumers: row.Consumers, UncertainSince: row.UntrustedSince, Lags: row.Lags,
 	}, nil
 }
 
 // TenantRow returns the write that stores the number of a tenant, and Registry.RetentionHash of the policy
 // by which all of its entities were last swept.
 func TenantRow(name string, t Tenant, lives uint64) Write {
-	val, err := (&pb.Tenanted{Number: uint32(t), Swept: lives}).MarshalVT()
+	val, err := (&pb.TenantNumber{Number: uint32(t), Swept: lives}).MarshalVT()
 	if err != nil {
 		panic(storageFault{err})
 	}
-	return Write{Key: pb.TenantedKey{Tenant: name}.AppendTo(nodeKey(tenantTable.num)), Val: val}
+	return Write{Key: pb.TenantNumberKey{Tenant: name}.AppendTo(nodeKey(tenantTable.num)), Val: val}
 }
 
 // ReadTenants returns the numbers of all tenants in the store, by name.
 func ReadTenants(rows Reader) (map[string]Tenant, error) {
 	known := map[string]Tenant{}
-	return known, readTenants(rows, func(name string, row *pb.Tenanted) { known[name] = Tenant(row.Number) })
+	return known, readTenants(rows, func(name string, row *pb.TenantNumber) { known[name] = Tenant(row.Number) })
 }
 
 // ReadSwept returns, by tenant, RetentionHash of the policy by which all entities were last swept.
 func ReadSwept(rows Reader) (map[Tenant]uint64, error) {
 	swept := map[Tenant]uint64{}
-	return swept, readTenants(rows, func(_ string, row *pb.Tenanted) { swept[Tenant(row.Number)] = row.Swept })
+	return swept, readTenants(rows, func(_ string, row *pb.TenantNumber) { swept[Tenant(row.Number)] = row.Swept })
 }
 
-func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
+func readTenants(rows Reader, yield func(name string, row *pb.TenantNumber)) error {
 	prefix := nodeKey(tenantTable.num)
 	var bad error
 	err := rows.Scan(prefix, prefixEnd(prefix), false, func(key, val []byte) bool {
-		var row pb.Tenanted
+		var row pb.TenantNumber
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false
 		}
-		k, _ := pb.TenantedKey{}.TakeFrom(key[len(prefix):])
+		k, _ := pb.TenantNumberKey{}.TakeFrom(key[len(prefix):])
 		yield(k.Tenant, &row)
 		return true
 	})
@@ -107,16 +107,16 @@ func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
 
 // ClusterRow returns the write that stores a note of the cluster.
 func ClusterRow(name string, text []byte) Write {
-	val, err := (&pb.ClusterNote{Text: text}).MarshalVT()
+	val, err := (&pb.ClusterState{Text: text}).MarshalVT()
 	if err != nil {
 		panic(storageFault{err})
 	}
-	return Write{Key: pb.ClusterNoteKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
+	return Write{Key: pb.ClusterStateKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
 }
 
 // ReadClusterRow returns a note of the cluster, or nil.
 func ReadClusterRow(rows Reader, name string) ([]byte, error) {
-	var row pb.ClusterNote
+	var row pb.ClusterState
 	val, _, err := rows.Get(ClusterRow(name, nil).Key)
 	if err == nil {
 		err = row.UnmarshalVT(val)

@@ -246,7 +246,7 @@ func ttlTables(tables map[uint32]protoreflect.MessageType) (all []ttlTable) {
 	for _, number := range slices.Sorted(maps.Keys(tables)) {
 		d := tables[number].Descriptor()
 		t := tableOf(d)
-		if number >= firstFeatureTable && (t.At != "" || t.Life == pb.Table_FOR_A_TIME) {
+		if number >= firstFeatureTable && (t.At != "" || t.Retention == pb.Table_FOR_A_TIME) {
 			all = append(all, ttlTable{number, tables[number], d.Fields().ByName(protoreflect.Name(t.At)), policy.KeyOf(t.Keep)})
 		}
 	}

@@ -221,10 +221,10 @@ const revisionBytes = 9
 
 // revisionTag returns the tag of the field revision, or 0 if the table has none.
 func revisionTag(d protoreflect.MessageDescriptor) byte {
-	if !tableOf(d).Stamped {
+	if !tableOf(d).Revisioned {
 		return 0
 	}
-	return byte(protowire.EncodeTag(d.Fields().ByName("stamp").Number(), protowire.Fixed64Type))
+	return byte(protowire.EncodeTag(d.Fields().ByName("revision").Number(), protowire.Fixed64Type))
 }
 
 // decode returns the decoded row of a slot, and caches it there. Commands see no revisions,

@@ -104,7 +104,7 @@ func (m *Memory) applyRangeDelete(c rangeDelete) Write {
 }
 
 // floors has the seq from which on the log of an entity is complete.
-var floors = OneRow[pb.Floor]()
+var floors = OneRow[pb.LogFloor]()
 
 // Floor returns the seq from which on a device can recover. Changes before it are deleted.
 func (v *View) Floor() uint64 {

@@ -28,7 +28,7 @@ type Tell struct {
 
 var (
 	outboxHead  = OneRow[pb.OutboxHead]()
-	inbox       = TableBy[pb.HeardKey]()
+	inbox       = TableBy[pb.InboxPositionKey]()
 	outbox      = TableBy[pb.OutboxKey]()
 	deadLetters = TableBy[pb.DeadLetterKey]()
 )
@@ -86,7 +86,7 @@ func (m *Memory) Receive(r *Registry, t *Tell, env Env) Outcome {
 	return m.recoverStep(func() Outcome {
 		remember := func(tx *Tx) {
 			tx.isTell = true
-			inbox.Put(tx, t.inboxKey(), &pb.Heard{Number: t.Number})
+			inbox.Put(tx, t.inboxKey(), &pb.InboxPosition{Number: t.Number})
 		}
 		tx := m.begin(r, &t.Call, env)
 		if last, ok := inbox.Get(tx, t.inboxKey()); ok && last.Number >= t.Number {
@@ -108,8 +108,8 @@ func (m *Memory) Receive(r *Registry, t *Tell, env Env) Outcome {
 
 // inboxKey returns the key of the row that notes that this tell was received. There is one
 // row for each sender, and one for each replayed tell, because these come out of order.
-func (t *Tell) inboxKey() pb.HeardKey {
-	k := pb.HeardKey{From: t.From.key()}
+func (t *Tell) inboxKey() pb.InboxPositionKey {
+	k := pb.InboxPositionKey{From: t.From.key()}
 	if t.Replayed {
 		k.Again = string(Key(nil).U64(t.Number))
 	}
@@ -361,9 +361,9 @@ func visitInboxRow(key, val []byte, yield func(*Tell)) (next []byte) {
 	case !bytes.HasPrefix(key, notes):
 		return prefixEnd(refKey(nil, to))
 	}
-	var row pb.Heard
+	var row pb.InboxPosition
 	if rest := Key(key[len(notes):]); checkKey(tableOf(row.ProtoReflect().Descriptor()), rest) == nil && row.UnmarshalVT(val) == nil {
-		k, _ := pb.HeardKey{}.TakeFrom(rest)
+		k, _ := pb.InboxPositionKey{}.TakeFrom(rest)
 		yield(&Tell{From: refOf(k.From), Number: row.Number, Replayed: k.Again != "", Call: Call{To: to, Caller: Caller{Tenant: to.Tenant}}})
 	}
 	return append(bytes.Clone(key), 0)

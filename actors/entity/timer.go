@@ -9,7 +9,7 @@ import (
 
 var (
 	timers     = TableBy[pb.TimerKey]()
-	timerIndex = TableBy[pb.DueKey]()
+	timerIndex = TableBy[pb.TimerIndexKey]()
 )
 
 // DueTimer is an entry of the timer index, which is sorted by due time.
@@ -27,7 +27,7 @@ func (d *DueTimer) Name() string { return string(d.name.AppendTo(nil)) }
 
 // indexKey returns the key of the timer in the index by time.
 func (d *DueTimer) indexKey() []byte {
-	k := pb.DueKey{At: uint64(d.At), Entity: d.Ref.key(), Method: d.name.Method, Name: d.name.Name}
+	k := pb.TimerIndexKey{At: uint64(d.At), Entity: d.Ref.key(), Method: d.name.Method, Name: d.name.Name}
 	return k.AppendTo(systemPrefix(d.Ref.Shard(), timerIndex.num))
 }
 
@@ -194,7 +194,7 @@ func TimersAfter(rows Reader, shard uint16, last *DueTimer, yield func(DueTimer)
 }
 
 func dueOf(k Key) DueTimer {
-	key, _ := pb.DueKey{}.TakeFrom(k)
+	key, _ := pb.TimerIndexKey{}.TakeFrom(k)
 	return DueTimer{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
 }
 

@@ -208,19 +208,19 @@ func (w *verifier) checkEntityRow(table uint32, key Key, val []byte) {
 	}
 	row := w.decode(table, key, val)
 	switch row := row.(type) {
-	case *pb.Heard:
+	case *pb.InboxPosition:
 		w.checkInbox(key, row)
 	case *pb.Timer:
 		w.stats.Timers++
 		w.checkTimer(key, row)
-	case *pb.Requested:
+	case *pb.StoredReply:
 		w.checkRequestList(key, row)
 	}
 }
 
 // checkRequestList verifies a list of requests: it must contain each request whose result is in an
 // event of its segment.
-func (w *verifier) checkRequestList(key Key, row *pb.Requested) {
+func (w *verifier) checkRequestList(key Key, row *pb.StoredReply) {
 	_, rest := key.TakeU32()
 	user, rest := rest.TakeU64()
 	if user != 0 {
@@ -258,7 +258,7 @@ func (w *verifier) decode(table uint32, key Key, val []byte) proto.Message {
 		return nil
 	}
 	w.checkErased(d, key, m)
-	if tableOf(d).Stamped && len(val) > revisionOffset+8 && getRevision(val) > w.revision {
+	if tableOf(d).Revisioned && len(val) > revisionOffset+8 && getRevision(val) > w.revision {
 		w.problem("%s has the revision %d, and the last commit %d", rowName(d, key), getRevision(val), w.revision)
 	}
 	return m
@@ -268,7 +268,7 @@ func (w *verifier) decode(table uint32, key Key, val []byte) proto.Message {
 func (w *verifier) checkSchema(d protoreflect.MessageDescriptor, key Key) {
 	switch t := tableOf(d); {
 	case w.ref == Ref{}:
-	case t.Life == pb.Table_WITH_MESSAGE && seqIn(t, key) > w.log.lastSeq:
+	case t.Retention == pb.Table_WITH_MESSAGE && seqIn(t, key) > w.log.lastSeq:
 		w.problem("%s belongs to a message that does not exist yet", rowName(d, key))
 	case w.ref.Kind != pb.Kind_USER && t.Erase == pb.Erase_DELETE && !namesPerson(t):
 		w.problem("%s is declared to be about its user, but this is no user", rowName(d, key))
@@ -288,7 +288,7 @@ func (w *verifier) checkSystemRow(shard uint16, table uint32, key Key, val []byt
 	case *pb.DeadLetter:
 		w.stats.DeadLetters++
 		w.checkTell(shard, key, row.Tell, false)
-	case *pb.Due:
+	case *pb.TimerIndex:
 		w.checkTimerIndex(shard, key)
 	}
 }
@@ -369,8 +369,8 @@ func (w *verifier) lastSent(from Ref) uint64 {
 
 // checkInbox verifies the number of the last tell that was received from an entity. If it is too
 // high, the next tells would be ignored.
-func (w *verifier) checkInbox(key Key, row *pb.Heard) {
-	k, _ := pb.HeardKey{}.TakeFrom(key)
+func (w *verifier) checkInbox(key Key, row *pb.InboxPosition) {
+	k, _ := pb.InboxPositionKey{}.TakeFrom(key)
 	from := refOf(k.From)
 	if len(k.Again) != 0 && len(k.Again) != 8 {
 		w.problem("it has received a tell from %s, and the key %x of that row is invalid", from, []byte(key))
@@ -393,7 +393,7 @@ func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem,
 			return true // Verify reports it.
 		}
 		d := row.Descriptor()
-		if tableOf(d).Life != pb.Table_WITH_MESSAGE || slices.Contains(except, string(d.Name())) {
+		if tableOf(d).Retention != pb.Table_WITH_MESSAGE || slices.Contains(except, string(d.Name())) {
 			return true
 		}
 		ref := RefOfKey(key)
@@ -413,7 +413,7 @@ func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem,
 // then. Rows that are only kept for a time may be where nothing leads to them: they go by themselves.
 func (w *verifier) checkErased(d protoreflect.MessageDescriptor, key Key, row proto.Message) {
 	t := tableOf(d)
-	if t.Erase != pb.Erase_DELETE || t.Life == pb.Table_FOR_A_TIME || w.ref == (Ref{}) || w.ref.Kind == pb.Kind_USER {
+	if t.Erase != pb.Erase_DELETE || t.Retention == pb.Table_FOR_A_TIME || w.ref == (Ref{}) || w.ref.Kind == pb.Kind_USER {
 		return // What people know about others is theirs.
 	}
 	for _, p := range t.Key {

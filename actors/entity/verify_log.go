@@ -21,19 +21,19 @@ type logCheck struct {
 // beginLog reads the rows with which the log is compared.
 func (w *verifier) beginLog(ref Ref) logCheck {
 	l := logCheck{floor: 1}
-	var floor pb.Floor
+	var floor pb.LogFloor
 	if w.read(ref, floors.num, &floor) {
 		l.floor = max(1, floor.Seq)
 	}
-	var past pb.Past
+	var past pb.LogTimeBound
 	if w.read(ref, clockCorrections.num, &past) {
 		l.past = past.Through
 	}
 	var origin pb.Origin
 	if l.hasOrigin = w.read(ref, origins.num, &origin); l.hasOrigin {
-		l.revision = origin.Stamp
-		if origin.Stamp > w.revision {
-			w.problem("its log began with commit %d, and the last commit was %d", origin.Stamp, w.revision)
+		l.revision = origin.Revision
+		if origin.Revision > w.revision {
+			w.problem("its log began with commit %d, and the last commit was %d", origin.Revision, w.revision)
 		}
 	}
 	return l

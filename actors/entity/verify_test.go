@@ -239,7 +239,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 			lower, _ := entity.Range(two, heardTable)
 			k := entity.Key(lower).U32(1)
 			k = append(k, byte(pb.Kind_CONVERSATION)).U64(1)
-			return []entity.Write{{Key: k, Val: encode(&pb.Heard{Number: 3})}}
+			return []entity.Write{{Key: k, Val: encode(&pb.InboxPosition{Number: 3})}}
 		}, "1/CONVERSATION/2: it has received tell 3 from 1/CONVERSATION/1, which has only sent 2"},
 		{"a remembered request of no name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(requestTable, entity.Key(nil).U32(1)), Val: []byte{}}}
@@ -270,7 +270,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 func TestVerify_AllowsGapsBelowFloor(t *testing.T) {
 	w := inspected(t)
 	floor := func(seq uint64) {
-		w.commit(entity.Write{Key: entity.RowKey(one, floorTable, nil), Val: encode(&pb.Floor{Seq: seq})})
+		w.commit(entity.Write{Key: entity.RowKey(one, floorTable, nil), Val: encode(&pb.LogFloor{Seq: seq})})
 	}
 	w.commit(entity.Write{Key: entity.LogKey(one, 1)}, entity.Write{Key: entity.LogKey(one, 3)})
 	floor(4)

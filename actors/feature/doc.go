@@ -52,7 +52,7 @@
 //   - An event contains what a client needs to update its screen. Use HISTORY for messages,
 //     CHANGE for changes that rows also contain, and SIGNAL for events that may be lost.
 //   - Rows that are not needed for ever name the field with their time and the policy key with how
-//     long they stay: life: WITH_ENTITY at: "connected_at" keep: "device_life". They are deleted
+//     long they stay: life: WITH_ENTITY at: "connected_at" keep: "device_ttl". They are deleted
 //     for you.
 //   - Rows refer to people by member number. After an erasure, it refers to nobody.
 //   - People read the purpose and the last part of export in the list of what is stored about

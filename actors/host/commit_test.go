@@ -59,7 +59,7 @@ func TestCommit_ReleasesInStepOrderRepliesFirst(t *testing.T) {
 	n.submit("7", a, Say("y"))
 	n.settle()
 	n.want("in one shard", "1", fmt.Sprintf("Said 1 of %d", a), "2", fmt.Sprintf("Said 1 of %d", b), fmt.Sprintf("Noted 2 of %d", b),
-		fmt.Sprintf("Pulsed 0 of %d", b), "3 denied", "4", "5 conflict", "6", "7", fmt.Sprintf("Said 2 of %d", a), "flush")
+		fmt.Sprintf("Pinged 0 of %d", b), "3 denied", "4", "5 conflict", "6", "7", fmt.Sprintf("Said 2 of %d", a), "flush")
 }
 
 func TestCommit_StepsContinueDuringSync(t *testing.T) {

@@ -124,11 +124,11 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 			return fmt.Errorf("no feature has the consumer %s", name)
 		}
 		f := &consumerRunner{core: c, Consumer: declared, handler: c.Consumers[name], queues: map[entity.Ref]*eventQueue{}, resumeAt: -1}
-		if i := slices.IndexFunc(before, func(p *entity.Progress) bool { return p.Follower == name }); i >= 0 {
+		if i := slices.IndexFunc(before, func(p *entity.Progress) bool { return p.Consumer == name }); i >= 0 {
 			f.progress.Store(before[i])
 		} else {
 			begins = true
-			f.progress.Store(&entity.Progress{Follower: name, Commit: c.revision, Read: f.backfillStart()})
+			f.progress.Store(&entity.Progress{Consumer: name, Commit: c.revision, Read: f.backfillStart()})
 		}
 		come := f.progress.Load()
 		f.startedTenants.Store(&come.Begun)
@@ -159,7 +159,7 @@ func (cs *consumerSet) progress() (all []*entity.Progress) {
 		all = append(all, f.withStartedTenants(come))
 	}
 	if commit, any := cs.indexed(); any {
-		all = append(all, &entity.Progress{Follower: cs.core.indexConsumer.Name, Commit: max(commit, cs.dropped.Load())})
+		all = append(all, &entity.Progress{Consumer: cs.core.indexConsumer.Name, Commit: max(commit, cs.dropped.Load())})
 	}
 	return all
 }
@@ -350,7 +350,7 @@ func (f *consumerRunner) failed(err error) {
 // add puts the events of a page into their queues, and begins with those that are first. Events from
 // recent on are of the past.
 func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
-	p := &journalPage{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.backfillKey, StuckAt: f.stuckAt}, left: len(events)}
+	p := &journalPage{until: &entity.Progress{Consumer: f.Name, Commit: f.commit, Read: f.backfillKey, StuckAt: f.stuckAt}, left: len(events)}
 	if f.core.Mutant.Is(mutant.ConsumerAhead) {
 		f.progress.Store(p.until)
 	}

@@ -99,7 +99,7 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 
 // journalStart returns the commit after which the journal has everything, if the store knows the consumer.
 func (r *Replica) journalStart(last entity.CommitMeta) (commit uint64, known bool) {
-	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Follower == r.indexConsumer.Name })
+	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Consumer == r.indexConsumer.Name })
 	if i < 0 {
 		return 0, false
 	}
@@ -340,6 +340,6 @@ func (ix *indexer) register(r prometheus.Registerer) {
 		})
 	}
 	r.MustRegister(ix.spent, ix.rebuilds,
-		gauge("kith_index_behind_seconds", "For how long the search index has not caught up with new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
+		gauge("kith_index_lag_seconds", "For how long the search index has not caught up with new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
 		gauge("kith_index_built_ratio", "About which share of all conversations the search index has; below 1 while it is being built.", func(s IndexStatus) float64 { return s.Built }))
 }

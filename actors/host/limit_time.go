@@ -13,7 +13,7 @@ import (
 // Features bound their work in rows, and may be wrong about what a row costs. A transport charges a request only when it
 // is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
 
-var effortPerMinute = policy.NewDuration("effort_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
+var effortPerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},
 	About:    "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
 

@@ -34,7 +34,7 @@ func newMetrics() *metrics {
 		overloaded: counter("overloaded_total", "Calls that were refused because the server was overloaded."),
 		dropped:    counter("dropped_total", "Queries that were not run, because their callers had disconnected."),
 		panics:     counter("panics_total", "Steps and queries that panicked."),
-		bounds:     counter("bounds_total", "Steps and queries that exceeded the policy's bounds."),
+		bounds:     counter("limit_exceeded_total", "Steps and queries that exceeded the policy's bounds."),
 		unreadable: counter("unreadable_total", "Reads that failed because of a damaged row or a bug."),
 		skipped:    counter("journal_skipped_total", "Commits that a consumer has skipped, because the journal was damaged there for three days."),
 		parked:     counter("dead_letters_total", "Tells and timers that became dead letters."),
@@ -56,7 +56,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 		}))
 	}
 	for name := range r.Consumers {
-		gauge("kith_host_follower_behind", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
+		gauge("kith_host_consumer_lag", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
 			func(c *Core) float64 { return c.consumers.byName[name].behind() })
 	}
 	if r.indexer != nil {

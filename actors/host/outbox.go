@@ -14,7 +14,7 @@ import (
 )
 
 // TaskGiveUp is exported for the code that performs tasks.
-var TaskGiveUp = policy.NewDuration("task_give_up", 72*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
+var TaskGiveUp = policy.NewDuration("task_retry_window", 72*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 	About: "is how long a task outside of the server, such as a webhook, is retried before it becomes a dead letter. 72 h: a weekend without an administrator."})
 
 // An outbox delivers tells once their rows are durable. For each pair of entities it

@@ -75,7 +75,7 @@ func (x *DeleteAccountRequest) GetUserId() string {
 
 type DeleteAccountResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Until then Keep takes it back, in Unix milliseconds; 0: it has happened.
+	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Until then CancelDelete takes it back, in Unix milliseconds; 0: it has happened.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -117,26 +117,26 @@ func (x *DeleteAccountResponse) GetErasedAt() int64 {
 	return 0
 }
 
-type DeletionRequest struct {
+type DeletionPolicyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DeletionRequest) Reset() {
-	*x = DeletionRequest{}
+func (x *DeletionPolicyRequest) Reset() {
+	*x = DeletionPolicyRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DeletionRequest) String() string {
+func (x *DeletionPolicyRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DeletionRequest) ProtoMessage() {}
+func (*DeletionPolicyRequest) ProtoMessage() {}
 
-func (x *DeletionRequest) ProtoReflect() protoreflect.Message {
+func (x *DeletionPolicyRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -148,33 +148,33 @@ func (x *DeletionRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DeletionRequest.ProtoReflect.Descriptor instead.
-func (*DeletionRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeletionPolicyRequest.ProtoReflect.Descriptor instead.
+func (*DeletionPolicyRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{2}
 }
 
-type DeletionResponse struct {
+type DeletionPolicyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      bool                   `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"` // It also deletes the caller's messages, for everybody. Otherwise these stay without a name.
-	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`   // How long Keep can take it back.
+	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`   // How long CancelDelete can take it back.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DeletionResponse) Reset() {
-	*x = DeletionResponse{}
+func (x *DeletionPolicyResponse) Reset() {
+	*x = DeletionPolicyResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DeletionResponse) String() string {
+func (x *DeletionPolicyResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DeletionResponse) ProtoMessage() {}
+func (*DeletionPolicyResponse) ProtoMessage() {}
 
-func (x *DeletionResponse) ProtoReflect() protoreflect.Message {
+func (x *DeletionPolicyResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -186,46 +186,46 @@ func (x *DeletionResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DeletionResponse.ProtoReflect.Descriptor instead.
-func (*DeletionResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeletionPolicyResponse.ProtoReflect.Descriptor instead.
+func (*DeletionPolicyResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *DeletionResponse) GetMessages() bool {
+func (x *DeletionPolicyResponse) GetMessages() bool {
 	if x != nil {
 		return x.Messages
 	}
 	return false
 }
 
-func (x *DeletionResponse) GetSeconds() uint32 {
+func (x *DeletionPolicyResponse) GetSeconds() uint32 {
 	if x != nil {
 		return x.Seconds
 	}
 	return 0
 }
 
-type KeepAccountRequest struct {
+type CancelAccountDeletionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeepAccountRequest) Reset() {
-	*x = KeepAccountRequest{}
+func (x *CancelAccountDeletionRequest) Reset() {
+	*x = CancelAccountDeletionRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepAccountRequest) String() string {
+func (x *CancelAccountDeletionRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepAccountRequest) ProtoMessage() {}
+func (*CancelAccountDeletionRequest) ProtoMessage() {}
 
-func (x *KeepAccountRequest) ProtoReflect() protoreflect.Message {
+func (x *CancelAccountDeletionRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -237,38 +237,38 @@ func (x *KeepAccountRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepAccountRequest.ProtoReflect.Descriptor instead.
-func (*KeepAccountRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CancelAccountDeletionRequest.ProtoReflect.Descriptor instead.
+func (*CancelAccountDeletionRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *KeepAccountRequest) GetRequestId() string {
+func (x *CancelAccountDeletionRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-type KeepAccountResponse struct {
+type CancelAccountDeletionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeepAccountResponse) Reset() {
-	*x = KeepAccountResponse{}
+func (x *CancelAccountDeletionResponse) Reset() {
+	*x = CancelAccountDeletionResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepAccountResponse) String() string {
+func (x *CancelAccountDeletionResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepAccountResponse) ProtoMessage() {}
+func (*CancelAccountDeletionResponse) ProtoMessage() {}
 
-func (x *KeepAccountResponse) ProtoReflect() protoreflect.Message {
+func (x *CancelAccountDeletionResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -280,8 +280,8 @@ func (x *KeepAccountResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepAccountResponse.ProtoReflect.Descriptor instead.
-func (*KeepAccountResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CancelAccountDeletionResponse.ProtoReflect.Descriptor instead.
+func (*CancelAccountDeletionResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{5}
 }
 
@@ -325,10 +325,10 @@ type GetAccountResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	CreatedAt int64                  `protobuf:"varint,1,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
 	// The account is deleted after so many days without use; 0: it is not.
-	IdleDays      uint32 `protobuf:"varint,2,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	UsualIdleDays uint32 `protobuf:"varint,3,opt,name=usual_idle_days,json=usualIdleDays,proto3" json:"usual_idle_days,omitempty"` // The same for people who have chosen nothing.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IdleDays        uint32 `protobuf:"varint,2,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
+	DefaultIdleDays uint32 `protobuf:"varint,3,opt,name=default_idle_days,json=defaultIdleDays,proto3" json:"default_idle_days,omitempty"` // The same for people who have chosen nothing.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetAccountResponse) Reset() {
@@ -375,14 +375,14 @@ func (x *GetAccountResponse) GetIdleDays() uint32 {
 	return 0
 }
 
-func (x *GetAccountResponse) GetUsualIdleDays() uint32 {
+func (x *GetAccountResponse) GetDefaultIdleDays() uint32 {
 	if x != nil {
-		return x.UsualIdleDays
+		return x.DefaultIdleDays
 	}
 	return 0
 }
 
-type SetIdleRequest struct {
+type SetIdleDaysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Days          uint32                 `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"` // From 30 to 730; 0: the server's setting.
@@ -390,20 +390,20 @@ type SetIdleRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SetIdleRequest) Reset() {
-	*x = SetIdleRequest{}
+func (x *SetIdleDaysRequest) Reset() {
+	*x = SetIdleDaysRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetIdleRequest) String() string {
+func (x *SetIdleDaysRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetIdleRequest) ProtoMessage() {}
+func (*SetIdleDaysRequest) ProtoMessage() {}
 
-func (x *SetIdleRequest) ProtoReflect() protoreflect.Message {
+func (x *SetIdleDaysRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -415,45 +415,45 @@ func (x *SetIdleRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetIdleRequest.ProtoReflect.Descriptor instead.
-func (*SetIdleRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetIdleDaysRequest.ProtoReflect.Descriptor instead.
+func (*SetIdleDaysRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *SetIdleRequest) GetRequestId() string {
+func (x *SetIdleDaysRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *SetIdleRequest) GetDays() uint32 {
+func (x *SetIdleDaysRequest) GetDays() uint32 {
 	if x != nil {
 		return x.Days
 	}
 	return 0
 }
 
-type SetIdleResponse struct {
+type SetIdleDaysResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SetIdleResponse) Reset() {
-	*x = SetIdleResponse{}
+func (x *SetIdleDaysResponse) Reset() {
+	*x = SetIdleDaysResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetIdleResponse) String() string {
+func (x *SetIdleDaysResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetIdleResponse) ProtoMessage() {}
+func (*SetIdleDaysResponse) ProtoMessage() {}
 
-func (x *SetIdleResponse) ProtoReflect() protoreflect.Message {
+func (x *SetIdleDaysResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -465,31 +465,31 @@ func (x *SetIdleResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetIdleResponse.ProtoReflect.Descriptor instead.
-func (*SetIdleResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetIdleDaysResponse.ProtoReflect.Descriptor instead.
+func (*SetIdleDaysResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{9}
 }
 
-type EndIdleRequest struct {
+type ExpireIdleRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndIdleRequest) Reset() {
-	*x = EndIdleRequest{}
+func (x *ExpireIdleRequest) Reset() {
+	*x = ExpireIdleRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndIdleRequest) String() string {
+func (x *ExpireIdleRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndIdleRequest) ProtoMessage() {}
+func (*ExpireIdleRequest) ProtoMessage() {}
 
-func (x *EndIdleRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireIdleRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -501,31 +501,31 @@ func (x *EndIdleRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndIdleRequest.ProtoReflect.Descriptor instead.
-func (*EndIdleRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireIdleRequest.ProtoReflect.Descriptor instead.
+func (*ExpireIdleRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{10}
 }
 
-type EndIdleResponse struct {
+type ExpireIdleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndIdleResponse) Reset() {
-	*x = EndIdleResponse{}
+func (x *ExpireIdleResponse) Reset() {
+	*x = ExpireIdleResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndIdleResponse) String() string {
+func (x *ExpireIdleResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndIdleResponse) ProtoMessage() {}
+func (*ExpireIdleResponse) ProtoMessage() {}
 
-func (x *EndIdleResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireIdleResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -537,8 +537,8 @@ func (x *EndIdleResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndIdleResponse.ProtoReflect.Descriptor instead.
-func (*EndIdleResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireIdleResponse.ProtoReflect.Descriptor instead.
+func (*ExpireIdleResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{11}
 }
 
@@ -746,26 +746,26 @@ func (*EraseAccountPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{15}
 }
 
-type ErasureRequest struct {
+type ErasureStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ErasureRequest) Reset() {
-	*x = ErasureRequest{}
+func (x *ErasureStatusRequest) Reset() {
+	*x = ErasureStatusRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ErasureRequest) String() string {
+func (x *ErasureStatusRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ErasureRequest) ProtoMessage() {}
+func (*ErasureStatusRequest) ProtoMessage() {}
 
-func (x *ErasureRequest) ProtoReflect() protoreflect.Message {
+func (x *ErasureStatusRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -777,12 +777,12 @@ func (x *ErasureRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ErasureRequest.ProtoReflect.Descriptor instead.
-func (*ErasureRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ErasureStatusRequest.ProtoReflect.Descriptor instead.
+func (*ErasureStatusRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{16}
 }
 
-type ErasureResponse struct {
+type ErasureStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Unix milliseconds; 0: the user was not erased.
 	Done          bool                   `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`                         // The user's own rows are deleted, and the user is listed beside the backups.
@@ -791,20 +791,20 @@ type ErasureResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ErasureResponse) Reset() {
-	*x = ErasureResponse{}
+func (x *ErasureStatusResponse) Reset() {
+	*x = ErasureStatusResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ErasureResponse) String() string {
+func (x *ErasureStatusResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ErasureResponse) ProtoMessage() {}
+func (*ErasureStatusResponse) ProtoMessage() {}
 
-func (x *ErasureResponse) ProtoReflect() protoreflect.Message {
+func (x *ErasureStatusResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -816,52 +816,52 @@ func (x *ErasureResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ErasureResponse.ProtoReflect.Descriptor instead.
-func (*ErasureResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ErasureStatusResponse.ProtoReflect.Descriptor instead.
+func (*ErasureStatusResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *ErasureResponse) GetErasedAt() int64 {
+func (x *ErasureStatusResponse) GetErasedAt() int64 {
 	if x != nil {
 		return x.ErasedAt
 	}
 	return 0
 }
 
-func (x *ErasureResponse) GetDone() bool {
+func (x *ErasureStatusResponse) GetDone() bool {
 	if x != nil {
 		return x.Done
 	}
 	return false
 }
 
-func (x *ErasureResponse) GetPlaces() uint32 {
+func (x *ErasureStatusResponse) GetPlaces() uint32 {
 	if x != nil {
 		return x.Places
 	}
 	return 0
 }
 
-type FreeAccountRequest struct {
+type ReleaseUserIdRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FreeAccountRequest) Reset() {
-	*x = FreeAccountRequest{}
+func (x *ReleaseUserIdRequest) Reset() {
+	*x = ReleaseUserIdRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FreeAccountRequest) String() string {
+func (x *ReleaseUserIdRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FreeAccountRequest) ProtoMessage() {}
+func (*ReleaseUserIdRequest) ProtoMessage() {}
 
-func (x *FreeAccountRequest) ProtoReflect() protoreflect.Message {
+func (x *ReleaseUserIdRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -873,31 +873,31 @@ func (x *FreeAccountRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FreeAccountRequest.ProtoReflect.Descriptor instead.
-func (*FreeAccountRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReleaseUserIdRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseUserIdRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{18}
 }
 
-type FreeAccountResponse struct {
+type ReleaseUserIdResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FreeAccountResponse) Reset() {
-	*x = FreeAccountResponse{}
+func (x *ReleaseUserIdResponse) Reset() {
+	*x = ReleaseUserIdResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FreeAccountResponse) String() string {
+func (x *ReleaseUserIdResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FreeAccountResponse) ProtoMessage() {}
+func (*ReleaseUserIdResponse) ProtoMessage() {}
 
-func (x *FreeAccountResponse) ProtoReflect() protoreflect.Message {
+func (x *ReleaseUserIdResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -909,8 +909,8 @@ func (x *FreeAccountResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FreeAccountResponse.ProtoReflect.Descriptor instead.
-func (*FreeAccountResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReleaseUserIdResponse.ProtoReflect.Descriptor instead.
+func (*ReleaseUserIdResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{19}
 }
 
@@ -1116,13 +1116,13 @@ func (*ForgetPersonResponse) Descriptor() ([]byte, []int) {
 }
 
 type ForgetMessagesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // 0: everybody.
-	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`     // Seqs.
-	Through       uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
-	OnlyForFewer  bool                   `protobuf:"varint,4,opt,name=only_for_fewer,json=onlyForFewer,proto3" json:"only_for_fewer,omitempty"` // Only the posts that are not for all members: without their author, nobody can read them.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Member         uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // 0: everybody.
+	From           uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`     // Seqs.
+	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	OnlyRestricted bool                   `protobuf:"varint,4,opt,name=only_restricted,json=onlyRestricted,proto3" json:"only_restricted,omitempty"` // Only the posts that are not for all members: without their author, nobody can read them.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ForgetMessagesRequest) Reset() {
@@ -1176,9 +1176,9 @@ func (x *ForgetMessagesRequest) GetThrough() uint64 {
 	return 0
 }
 
-func (x *ForgetMessagesRequest) GetOnlyForFewer() bool {
+func (x *ForgetMessagesRequest) GetOnlyRestricted() bool {
 	if x != nil {
-		return x.OnlyForFewer
+		return x.OnlyRestricted
 	}
 	return false
 }
@@ -1299,7 +1299,7 @@ func (*ForgetOwnerResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{27}
 }
 
-type FavourRequest struct {
+type NotePrivilegeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	By            uint64                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // User number.
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
@@ -1307,20 +1307,20 @@ type FavourRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FavourRequest) Reset() {
-	*x = FavourRequest{}
+func (x *NotePrivilegeRequest) Reset() {
+	*x = NotePrivilegeRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FavourRequest) String() string {
+func (x *NotePrivilegeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FavourRequest) ProtoMessage() {}
+func (*NotePrivilegeRequest) ProtoMessage() {}
 
-func (x *FavourRequest) ProtoReflect() protoreflect.Message {
+func (x *NotePrivilegeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1332,45 +1332,45 @@ func (x *FavourRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FavourRequest.ProtoReflect.Descriptor instead.
-func (*FavourRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotePrivilegeRequest.ProtoReflect.Descriptor instead.
+func (*NotePrivilegeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *FavourRequest) GetBy() uint64 {
+func (x *NotePrivilegeRequest) GetBy() uint64 {
 	if x != nil {
 		return x.By
 	}
 	return 0
 }
 
-func (x *FavourRequest) GetEnded() bool {
+func (x *NotePrivilegeRequest) GetEnded() bool {
 	if x != nil {
 		return x.Ended
 	}
 	return false
 }
 
-type FavourResponse struct {
+type NotePrivilegeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FavourResponse) Reset() {
-	*x = FavourResponse{}
+func (x *NotePrivilegeResponse) Reset() {
+	*x = NotePrivilegeResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FavourResponse) String() string {
+func (x *NotePrivilegeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FavourResponse) ProtoMessage() {}
+func (*NotePrivilegeResponse) ProtoMessage() {}
 
-func (x *FavourResponse) ProtoReflect() protoreflect.Message {
+func (x *NotePrivilegeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1382,32 +1382,32 @@ func (x *FavourResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FavourResponse.ProtoReflect.Descriptor instead.
-func (*FavourResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotePrivilegeResponse.ProtoReflect.Descriptor instead.
+func (*NotePrivilegeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{29}
 }
 
-type ForgetRelativeRequest struct {
+type ForgetRelationRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ForgetRelativeRequest) Reset() {
-	*x = ForgetRelativeRequest{}
+func (x *ForgetRelationRequest) Reset() {
+	*x = ForgetRelationRequest{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ForgetRelativeRequest) String() string {
+func (x *ForgetRelationRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ForgetRelativeRequest) ProtoMessage() {}
+func (*ForgetRelationRequest) ProtoMessage() {}
 
-func (x *ForgetRelativeRequest) ProtoReflect() protoreflect.Message {
+func (x *ForgetRelationRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1419,38 +1419,38 @@ func (x *ForgetRelativeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ForgetRelativeRequest.ProtoReflect.Descriptor instead.
-func (*ForgetRelativeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ForgetRelationRequest.ProtoReflect.Descriptor instead.
+func (*ForgetRelationRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{30}
 }
 
-func (x *ForgetRelativeRequest) GetUser() uint64 {
+func (x *ForgetRelationRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type ForgetRelativeResponse struct {
+type ForgetRelationResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ForgetRelativeResponse) Reset() {
-	*x = ForgetRelativeResponse{}
+func (x *ForgetRelationResponse) Reset() {
+	*x = ForgetRelationResponse{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ForgetRelativeResponse) String() string {
+func (x *ForgetRelationResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ForgetRelativeResponse) ProtoMessage() {}
+func (*ForgetRelationResponse) ProtoMessage() {}
 
-func (x *ForgetRelativeResponse) ProtoReflect() protoreflect.Message {
+func (x *ForgetRelationResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1462,8 +1462,8 @@ func (x *ForgetRelativeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ForgetRelativeResponse.ProtoReflect.Descriptor instead.
-func (*ForgetRelativeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ForgetRelationResponse.ProtoReflect.Descriptor instead.
+func (*ForgetRelationResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
@@ -1551,30 +1551,30 @@ func (x *AccountIdle) GetErasedAt() int64 {
 	return 0
 }
 
-// A Trace names another entity that may have rows about the user, if no other row of the user
+// A DataLocation names another entity that may have rows about the user, if no other row of the user
 // names it.
-type Trace struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Favours       bool                   `protobuf:"varint,1,opt,name=favours,proto3" json:"favours,omitempty"`   // The entity is a person who is a contact of the user, has an exception that allows something, or is a Poser.
-	Favoured      bool                   `protobuf:"varint,2,opt,name=favoured,proto3" json:"favoured,omitempty"` // The same, the other way round.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+type DataLocation struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	GrantsPrivilege bool                   `protobuf:"varint,1,opt,name=grants_privilege,json=grantsPrivilege,proto3" json:"grants_privilege,omitempty"` // The entity is a person who is a contact of the user, has an exception that allows something, or is a FalseAgeAdult.
+	HasPrivilege    bool                   `protobuf:"varint,2,opt,name=has_privilege,json=hasPrivilege,proto3" json:"has_privilege,omitempty"`          // The same, the other way round.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
-func (x *Trace) Reset() {
-	*x = Trace{}
+func (x *DataLocation) Reset() {
+	*x = DataLocation{}
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Trace) String() string {
+func (x *DataLocation) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Trace) ProtoMessage() {}
+func (*DataLocation) ProtoMessage() {}
 
-func (x *Trace) ProtoReflect() protoreflect.Message {
+func (x *DataLocation) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1586,21 +1586,21 @@ func (x *Trace) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Trace.ProtoReflect.Descriptor instead.
-func (*Trace) Descriptor() ([]byte, []int) {
+// Deprecated: Use DataLocation.ProtoReflect.Descriptor instead.
+func (*DataLocation) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *Trace) GetFavours() bool {
+func (x *DataLocation) GetGrantsPrivilege() bool {
 	if x != nil {
-		return x.Favours
+		return x.GrantsPrivilege
 	}
 	return false
 }
 
-func (x *Trace) GetFavoured() bool {
+func (x *DataLocation) GetHasPrivilege() bool {
 	if x != nil {
-		return x.Favoured
+		return x.HasPrivilege
 	}
 	return false
 }
@@ -1615,28 +1615,28 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"4\n" +
 	"\x15DeleteAccountResponse\x12\x1b\n" +
-	"\terased_at\x18\x01 \x01(\x03R\berasedAt\"\x11\n" +
-	"\x0fDeletionRequest\"H\n" +
-	"\x10DeletionResponse\x12\x1a\n" +
+	"\terased_at\x18\x01 \x01(\x03R\berasedAt\"\x17\n" +
+	"\x15DeletionPolicyRequest\"N\n" +
+	"\x16DeletionPolicyResponse\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\bR\bmessages\x12\x18\n" +
-	"\aseconds\x18\x02 \x01(\rR\aseconds\"3\n" +
-	"\x12KeepAccountRequest\x12\x1d\n" +
+	"\aseconds\x18\x02 \x01(\rR\aseconds\"=\n" +
+	"\x1cCancelAccountDeletionRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\"\x15\n" +
-	"\x13KeepAccountResponse\"\x13\n" +
-	"\x11GetAccountRequest\"x\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\"\x1f\n" +
+	"\x1dCancelAccountDeletionResponse\"\x13\n" +
+	"\x11GetAccountRequest\"|\n" +
 	"\x12GetAccountResponse\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x01 \x01(\x03R\tcreatedAt\x12\x1b\n" +
-	"\tidle_days\x18\x02 \x01(\rR\bidleDays\x12&\n" +
-	"\x0fusual_idle_days\x18\x03 \x01(\rR\rusualIdleDays\"C\n" +
-	"\x0eSetIdleRequest\x12\x1d\n" +
+	"\tidle_days\x18\x02 \x01(\rR\bidleDays\x12*\n" +
+	"\x11default_idle_days\x18\x03 \x01(\rR\x0fdefaultIdleDays\"G\n" +
+	"\x12SetIdleDaysRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04days\x18\x02 \x01(\rR\x04days\"\x11\n" +
-	"\x0fSetIdleResponse\"\x10\n" +
-	"\x0eEndIdleRequest\"\x11\n" +
-	"\x0fEndIdleResponse\"^\n" +
+	"\x04days\x18\x02 \x01(\rR\x04days\"\x15\n" +
+	"\x13SetIdleDaysResponse\"\x13\n" +
+	"\x11ExpireIdleRequest\"\x14\n" +
+	"\x12ExpireIdleResponse\"^\n" +
 	"\x13EraseAccountRequest\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\x03R\x06before\x12\x10\n" +
 	"\x03due\x18\x02 \x01(\bR\x03due\x12\x1d\n" +
@@ -1648,14 +1648,14 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\fR\x05after\x12\x16\n" +
 	"\x06places\x18\x03 \x01(\rR\x06places\"\x1a\n" +
-	"\x18EraseAccountPageResponse\"\x10\n" +
-	"\x0eErasureRequest\"Z\n" +
-	"\x0fErasureResponse\x12\x1b\n" +
+	"\x18EraseAccountPageResponse\"\x16\n" +
+	"\x14ErasureStatusRequest\"`\n" +
+	"\x15ErasureStatusResponse\x12\x1b\n" +
 	"\terased_at\x18\x01 \x01(\x03R\berasedAt\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\bR\x04done\x12\x16\n" +
-	"\x06places\x18\x03 \x01(\rR\x06places\"\x14\n" +
-	"\x12FreeAccountRequest\"\x15\n" +
-	"\x13FreeAccountResponse\"Y\n" +
+	"\x06places\x18\x03 \x01(\rR\x06places\"\x16\n" +
+	"\x14ReleaseUserIdRequest\"\x17\n" +
+	"\x15ReleaseUserIdResponse\"Y\n" +
 	"\x14RecordErasureRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1d\n" +
@@ -1667,52 +1667,52 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\fR\x05after\x12\x16\n" +
 	"\x06member\x18\x03 \x01(\rR\x06member\"\x16\n" +
-	"\x14ForgetPersonResponse\"\x83\x01\n" +
+	"\x14ForgetPersonResponse\"\x86\x01\n" +
 	"\x15ForgetMessagesRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x03 \x01(\x04R\athrough\x12$\n" +
-	"\x0eonly_for_fewer\x18\x04 \x01(\bR\fonlyForFewer\"\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12'\n" +
+	"\x0fonly_restricted\x18\x04 \x01(\bR\x0eonlyRestricted\"\x18\n" +
 	"\x16ForgetMessagesResponse\"(\n" +
 	"\x12ForgetOwnerRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x15\n" +
-	"\x13ForgetOwnerResponse\"5\n" +
-	"\rFavourRequest\x12\x0e\n" +
+	"\x13ForgetOwnerResponse\"<\n" +
+	"\x14NotePrivilegeRequest\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\x04R\x02by\x12\x14\n" +
-	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x10\n" +
-	"\x0eFavourResponse\"+\n" +
-	"\x15ForgetRelativeRequest\x12\x12\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x17\n" +
+	"\x15NotePrivilegeResponse\"+\n" +
+	"\x15ForgetRelationRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x18\n" +
-	"\x16ForgetRelativeResponse\"\x1c\n" +
+	"\x16ForgetRelationResponse\"\x1c\n" +
 	"\rAccountErased:\v\x92\xb5\x18\a\b\xa0\x03\x10\x02\x18\x01\"7\n" +
 	"\vAccountIdle\x12\x1b\n" +
-	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"|\n" +
-	"\x05Trace\x12\x18\n" +
-	"\afavours\x18\x01 \x01(\bR\afavours\x12\x1a\n" +
-	"\bfavoured\x18\x02 \x01(\bR\bfavoured:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\x9a\r\n" +
+	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"\x9d\x01\n" +
+	"\fDataLocation\x12)\n" +
+	"\x10grants_privilege\x18\x01 \x01(\bR\x0fgrantsPrivilege\x12#\n" +
+	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\xa7\x0e\n" +
 	"\bAccounts\x12G\n" +
-	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12N\n" +
-	"\bExported\x12\x18.kith.v1.ExportedRequest\x1a\x19.kith.v1.ExportedResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
+	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12Q\n" +
+	"\tGetExport\x12\x19.kith.v1.GetExportRequest\x1a\x1a.kith.v1.GetExportResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
 	"\n" +
-	"StopExport\x12\x1a.kith.v1.StopExportRequest\x1a\x1b.kith.v1.StopExportResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12S\n" +
+	"StopExport\x12\x1a.kith.v1.StopExportRequest\x1a\x1b.kith.v1.StopExportResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12_\n" +
+	"\x0eDownloadExport\x12\x1e.kith.v1.DownloadExportRequest\x1a\x1f.kith.v1.DownloadExportResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
+	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12`\n" +
+	"\x0eDeletionPolicy\x12\x1e.kith.v1.DeletionPolicyRequest\x1a\x1f.kith.v1.DeletionPolicyResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12o\n" +
+	"\fCancelDelete\x12%.kith.v1.CancelAccountDeletionRequest\x1a&.kith.v1.CancelAccountDeletionResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12M\n" +
+	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12V\n" +
+	"\vSetIdleDays\x12\x1b.kith.v1.SetIdleDaysRequest\x1a\x1c.kith.v1.SetIdleDaysResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12S\n" +
 	"\n" +
-	"TakeExport\x12\x1a.kith.v1.TakeExportRequest\x1a\x1b.kith.v1.TakeExportResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Y\n" +
-	"\x06Delete\x12\x1d.kith.v1.DeleteAccountRequest\x1a\x1e.kith.v1.DeleteAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12N\n" +
-	"\bDeletion\x12\x18.kith.v1.DeletionRequest\x1a\x19.kith.v1.DeletionResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12S\n" +
-	"\x04Keep\x12\x1b.kith.v1.KeepAccountRequest\x1a\x1c.kith.v1.KeepAccountResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x03\x12M\n" +
-	"\x03Get\x12\x1a.kith.v1.GetAccountRequest\x1a\x1b.kith.v1.GetAccountResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12J\n" +
-	"\aSetIdle\x12\x17.kith.v1.SetIdleRequest\x1a\x18.kith.v1.SetIdleResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12J\n" +
-	"\aEndIdle\x12\x17.kith.v1.EndIdleRequest\x1a\x18.kith.v1.EndIdleResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
+	"ExpireIdle\x12\x1a.kith.v1.ExpireIdleRequest\x1a\x1b.kith.v1.ExpireIdleResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Erase\x12\x1c.kith.v1.EraseAccountRequest\x1a\x1d.kith.v1.EraseAccountResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12^\n" +
-	"\tErasePage\x12 .kith.v1.EraseAccountPageRequest\x1a!.kith.v1.EraseAccountPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12K\n" +
-	"\aErasure\x12\x17.kith.v1.ErasureRequest\x1a\x18.kith.v1.ErasureResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12O\n" +
-	"\x04Free\x12\x1b.kith.v1.FreeAccountRequest\x1a\x1c.kith.v1.FreeAccountResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12V\n" +
-	"\x06Record\x12\x1d.kith.v1.RecordErasureRequest\x1a\x1e.kith.v1.RecordErasureResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\tErasePage\x12 .kith.v1.EraseAccountPageRequest\x1a!.kith.v1.EraseAccountPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\rErasureStatus\x12\x1d.kith.v1.ErasureStatusRequest\x1a\x1e.kith.v1.ErasureStatusResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\rReleaseUserId\x12\x1d.kith.v1.ReleaseUserIdRequest\x1a\x1e.kith.v1.ReleaseUserIdResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\rRecordErasure\x12\x1d.kith.v1.RecordErasureRequest\x1a\x1e.kith.v1.RecordErasureResponse\"\r\x8a\xb5\x18\x06\b\x03(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Forget\x12\x1c.kith.v1.ForgetPersonRequest\x1a\x1d.kith.v1.ForgetPersonResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\x0eForgetMessages\x12\x1e.kith.v1.ForgetMessagesRequest\x1a\x1f.kith.v1.ForgetMessagesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
-	"\vForgetOwner\x12\x1b.kith.v1.ForgetOwnerRequest\x1a\x1c.kith.v1.ForgetOwnerResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12G\n" +
-	"\x06Favour\x12\x16.kith.v1.FavourRequest\x1a\x17.kith.v1.FavourResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
-	"\x0eForgetRelative\x12\x1e.kith.v1.ForgetRelativeRequest\x1a\x1f.kith.v1.ForgetRelativeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\vForgetOwner\x12\x1b.kith.v1.ForgetOwnerRequest\x1a\x1c.kith.v1.ForgetOwnerResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12\\\n" +
+	"\rNotePrivilege\x12\x1d.kith.v1.NotePrivilegeRequest\x1a\x1e.kith.v1.NotePrivilegeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12_\n" +
+	"\x0eForgetRelation\x12\x1e.kith.v1.ForgetRelationRequest\x1a\x1f.kith.v1.ForgetRelationResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_accounts_accounts_proto_rawDescOnce sync.Once
@@ -1728,91 +1728,91 @@ func file_actors_feature_accounts_accounts_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_accounts_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_accounts_accounts_proto_goTypes = []any{
-	(*DeleteAccountRequest)(nil),     // 0: kith.v1.DeleteAccountRequest
-	(*DeleteAccountResponse)(nil),    // 1: kith.v1.DeleteAccountResponse
-	(*DeletionRequest)(nil),          // 2: kith.v1.DeletionRequest
-	(*DeletionResponse)(nil),         // 3: kith.v1.DeletionResponse
-	(*KeepAccountRequest)(nil),       // 4: kith.v1.KeepAccountRequest
-	(*KeepAccountResponse)(nil),      // 5: kith.v1.KeepAccountResponse
-	(*GetAccountRequest)(nil),        // 6: kith.v1.GetAccountRequest
-	(*GetAccountResponse)(nil),       // 7: kith.v1.GetAccountResponse
-	(*SetIdleRequest)(nil),           // 8: kith.v1.SetIdleRequest
-	(*SetIdleResponse)(nil),          // 9: kith.v1.SetIdleResponse
-	(*EndIdleRequest)(nil),           // 10: kith.v1.EndIdleRequest
-	(*EndIdleResponse)(nil),          // 11: kith.v1.EndIdleResponse
-	(*EraseAccountRequest)(nil),      // 12: kith.v1.EraseAccountRequest
-	(*EraseAccountResponse)(nil),     // 13: kith.v1.EraseAccountResponse
-	(*EraseAccountPageRequest)(nil),  // 14: kith.v1.EraseAccountPageRequest
-	(*EraseAccountPageResponse)(nil), // 15: kith.v1.EraseAccountPageResponse
-	(*ErasureRequest)(nil),           // 16: kith.v1.ErasureRequest
-	(*ErasureResponse)(nil),          // 17: kith.v1.ErasureResponse
-	(*FreeAccountRequest)(nil),       // 18: kith.v1.FreeAccountRequest
-	(*FreeAccountResponse)(nil),      // 19: kith.v1.FreeAccountResponse
-	(*RecordErasureRequest)(nil),     // 20: kith.v1.RecordErasureRequest
-	(*RecordErasureResponse)(nil),    // 21: kith.v1.RecordErasureResponse
-	(*ForgetPersonRequest)(nil),      // 22: kith.v1.ForgetPersonRequest
-	(*ForgetPersonResponse)(nil),     // 23: kith.v1.ForgetPersonResponse
-	(*ForgetMessagesRequest)(nil),    // 24: kith.v1.ForgetMessagesRequest
-	(*ForgetMessagesResponse)(nil),   // 25: kith.v1.ForgetMessagesResponse
-	(*ForgetOwnerRequest)(nil),       // 26: kith.v1.ForgetOwnerRequest
-	(*ForgetOwnerResponse)(nil),      // 27: kith.v1.ForgetOwnerResponse
-	(*FavourRequest)(nil),            // 28: kith.v1.FavourRequest
-	(*FavourResponse)(nil),           // 29: kith.v1.FavourResponse
-	(*ForgetRelativeRequest)(nil),    // 30: kith.v1.ForgetRelativeRequest
-	(*ForgetRelativeResponse)(nil),   // 31: kith.v1.ForgetRelativeResponse
-	(*AccountErased)(nil),            // 32: kith.v1.AccountErased
-	(*AccountIdle)(nil),              // 33: kith.v1.AccountIdle
-	(*Trace)(nil),                    // 34: kith.v1.Trace
-	(*ExportRequest)(nil),            // 35: kith.v1.ExportRequest
-	(*ExportedRequest)(nil),          // 36: kith.v1.ExportedRequest
-	(*StopExportRequest)(nil),        // 37: kith.v1.StopExportRequest
-	(*TakeExportRequest)(nil),        // 38: kith.v1.TakeExportRequest
-	(*ExportResponse)(nil),           // 39: kith.v1.ExportResponse
-	(*ExportedResponse)(nil),         // 40: kith.v1.ExportedResponse
-	(*StopExportResponse)(nil),       // 41: kith.v1.StopExportResponse
-	(*TakeExportResponse)(nil),       // 42: kith.v1.TakeExportResponse
+	(*DeleteAccountRequest)(nil),          // 0: kith.v1.DeleteAccountRequest
+	(*DeleteAccountResponse)(nil),         // 1: kith.v1.DeleteAccountResponse
+	(*DeletionPolicyRequest)(nil),         // 2: kith.v1.DeletionPolicyRequest
+	(*DeletionPolicyResponse)(nil),        // 3: kith.v1.DeletionPolicyResponse
+	(*CancelAccountDeletionRequest)(nil),  // 4: kith.v1.CancelAccountDeletionRequest
+	(*CancelAccountDeletionResponse)(nil), // 5: kith.v1.CancelAccountDeletionResponse
+	(*GetAccountRequest)(nil),             // 6: kith.v1.GetAccountRequest
+	(*GetAccountResponse)(nil),            // 7: kith.v1.GetAccountResponse
+	(*SetIdleDaysRequest)(nil),            // 8: kith.v1.SetIdleDaysRequest
+	(*SetIdleDaysResponse)(nil),           // 9: kith.v1.SetIdleDaysResponse
+	(*ExpireIdleRequest)(nil),             // 10: kith.v1.ExpireIdleRequest
+	(*ExpireIdleResponse)(nil),            // 11: kith.v1.ExpireIdleResponse
+	(*EraseAccountRequest)(nil),           // 12: kith.v1.EraseAccountRequest
+	(*EraseAccountResponse)(nil),          // 13: kith.v1.EraseAccountResponse
+	(*EraseAccountPageRequest)(nil),       // 14: kith.v1.EraseAccountPageRequest
+	(*EraseAccountPageResponse)(nil),      // 15: kith.v1.EraseAccountPageResponse
+	(*ErasureStatusRequest)(nil),          // 16: kith.v1.ErasureStatusRequest
+	(*ErasureStatusResponse)(nil),         // 17: kith.v1.ErasureStatusResponse
+	(*ReleaseUserIdRequest)(nil),          // 18: kith.v1.ReleaseUserIdRequest
+	(*ReleaseUserIdResponse)(nil),         // 19: kith.v1.ReleaseUserIdResponse
+	(*RecordErasureRequest)(nil),          // 20: kith.v1.RecordErasureRequest
+	(*RecordErasureResponse)(nil),         // 21: kith.v1.RecordErasureResponse
+	(*ForgetPersonRequest)(nil),           // 22: kith.v1.ForgetPersonRequest
+	(*ForgetPersonResponse)(nil),          // 23: kith.v1.ForgetPersonResponse
+	(*ForgetMessagesRequest)(nil),         // 24: kith.v1.ForgetMessagesRequest
+	(*ForgetMessagesResponse)(nil),        // 25: kith.v1.ForgetMessagesResponse
+	(*ForgetOwnerRequest)(nil),            // 26: kith.v1.ForgetOwnerRequest
+	(*ForgetOwnerResponse)(nil),           // 27: kith.v1.ForgetOwnerResponse
+	(*NotePrivilegeRequest)(nil),          // 28: kith.v1.NotePrivilegeRequest
+	(*NotePrivilegeResponse)(nil),         // 29: kith.v1.NotePrivilegeResponse
+	(*ForgetRelationRequest)(nil),         // 30: kith.v1.ForgetRelationRequest
+	(*ForgetRelationResponse)(nil),        // 31: kith.v1.ForgetRelationResponse
+	(*AccountErased)(nil),                 // 32: kith.v1.AccountErased
+	(*AccountIdle)(nil),                   // 33: kith.v1.AccountIdle
+	(*DataLocation)(nil),                  // 34: kith.v1.DataLocation
+	(*ExportRequest)(nil),                 // 35: kith.v1.ExportRequest
+	(*GetExportRequest)(nil),              // 36: kith.v1.GetExportRequest
+	(*StopExportRequest)(nil),             // 37: kith.v1.StopExportRequest
+	(*DownloadExportRequest)(nil),         // 38: kith.v1.DownloadExportRequest
+	(*ExportResponse)(nil),                // 39: kith.v1.ExportResponse
+	(*GetExportResponse)(nil),             // 40: kith.v1.GetExportResponse
+	(*StopExportResponse)(nil),            // 41: kith.v1.StopExportResponse
+	(*DownloadExportResponse)(nil),        // 42: kith.v1.DownloadExportResponse
 }
 var file_actors_feature_accounts_accounts_proto_depIdxs = []int32{
 	35, // 0: kith.v1.Accounts.Export:input_type -> kith.v1.ExportRequest
-	36, // 1: kith.v1.Accounts.Exported:input_type -> kith.v1.ExportedRequest
+	36, // 1: kith.v1.Accounts.GetExport:input_type -> kith.v1.GetExportRequest
 	37, // 2: kith.v1.Accounts.StopExport:input_type -> kith.v1.StopExportRequest
-	38, // 3: kith.v1.Accounts.TakeExport:input_type -> kith.v1.TakeExportRequest
+	38, // 3: kith.v1.Accounts.DownloadExport:input_type -> kith.v1.DownloadExportRequest
 	0,  // 4: kith.v1.Accounts.Delete:input_type -> kith.v1.DeleteAccountRequest
-	2,  // 5: kith.v1.Accounts.Deletion:input_type -> kith.v1.DeletionRequest
-	4,  // 6: kith.v1.Accounts.Keep:input_type -> kith.v1.KeepAccountRequest
+	2,  // 5: kith.v1.Accounts.DeletionPolicy:input_type -> kith.v1.DeletionPolicyRequest
+	4,  // 6: kith.v1.Accounts.CancelDelete:input_type -> kith.v1.CancelAccountDeletionRequest
 	6,  // 7: kith.v1.Accounts.Get:input_type -> kith.v1.GetAccountRequest
-	8,  // 8: kith.v1.Accounts.SetIdle:input_type -> kith.v1.SetIdleRequest
-	10, // 9: kith.v1.Accounts.EndIdle:input_type -> kith.v1.EndIdleRequest
+	8,  // 8: kith.v1.Accounts.SetIdleDays:input_type -> kith.v1.SetIdleDaysRequest
+	10, // 9: kith.v1.Accounts.ExpireIdle:input_type -> kith.v1.ExpireIdleRequest
 	12, // 10: kith.v1.Accounts.Erase:input_type -> kith.v1.EraseAccountRequest
 	14, // 11: kith.v1.Accounts.ErasePage:input_type -> kith.v1.EraseAccountPageRequest
-	16, // 12: kith.v1.Accounts.Erasure:input_type -> kith.v1.ErasureRequest
-	18, // 13: kith.v1.Accounts.Free:input_type -> kith.v1.FreeAccountRequest
-	20, // 14: kith.v1.Accounts.Record:input_type -> kith.v1.RecordErasureRequest
+	16, // 12: kith.v1.Accounts.ErasureStatus:input_type -> kith.v1.ErasureStatusRequest
+	18, // 13: kith.v1.Accounts.ReleaseUserId:input_type -> kith.v1.ReleaseUserIdRequest
+	20, // 14: kith.v1.Accounts.RecordErasure:input_type -> kith.v1.RecordErasureRequest
 	22, // 15: kith.v1.Accounts.Forget:input_type -> kith.v1.ForgetPersonRequest
 	24, // 16: kith.v1.Accounts.ForgetMessages:input_type -> kith.v1.ForgetMessagesRequest
 	26, // 17: kith.v1.Accounts.ForgetOwner:input_type -> kith.v1.ForgetOwnerRequest
-	28, // 18: kith.v1.Accounts.Favour:input_type -> kith.v1.FavourRequest
-	30, // 19: kith.v1.Accounts.ForgetRelative:input_type -> kith.v1.ForgetRelativeRequest
+	28, // 18: kith.v1.Accounts.NotePrivilege:input_type -> kith.v1.NotePrivilegeRequest
+	30, // 19: kith.v1.Accounts.ForgetRelation:input_type -> kith.v1.ForgetRelationRequest
 	39, // 20: kith.v1.Accounts.Export:output_type -> kith.v1.ExportResponse
-	40, // 21: kith.v1.Accounts.Exported:output_type -> kith.v1.ExportedResponse
+	40, // 21: kith.v1.Accounts.GetExport:output_type -> kith.v1.GetExportResponse
 	41, // 22: kith.v1.Accounts.StopExport:output_type -> kith.v1.StopExportResponse
-	42, // 23: kith.v1.Accounts.TakeExport:output_type -> kith.v1.TakeExportResponse
+	42, // 23: kith.v1.Accounts.DownloadExport:output_type -> kith.v1.DownloadExportResponse
 	1,  // 24: kith.v1.Accounts.Delete:output_type -> kith.v1.DeleteAccountResponse
-	3,  // 25: kith.v1.Accounts.Deletion:output_type -> kith.v1.DeletionResponse
-	5,  // 26: kith.v1.Accounts.Keep:output_type -> kith.v1.KeepAccountResponse
+	3,  // 25: kith.v1.Accounts.DeletionPolicy:output_type -> kith.v1.DeletionPolicyResponse
+	5,  // 26: kith.v1.Accounts.CancelDelete:output_type -> kith.v1.CancelAccountDeletionResponse
 	7,  // 27: kith.v1.Accounts.Get:output_type -> kith.v1.GetAccountResponse
-	9,  // 28: kith.v1.Accounts.SetIdle:output_type -> kith.v1.SetIdleResponse
-	11, // 29: kith.v1.Accounts.EndIdle:output_type -> kith.v1.EndIdleResponse
+	9,  // 28: kith.v1.Accounts.SetIdleDays:output_type -> kith.v1.SetIdleDaysResponse
+	11, // 29: kith.v1.Accounts.ExpireIdle:output_type -> kith.v1.ExpireIdleResponse
 	13, // 30: kith.v1.Accounts.Erase:output_type -> kith.v1.EraseAccountResponse
 	15, // 31: kith.v1.Accounts.ErasePage:output_type -> kith.v1.EraseAccountPageResponse
-	17, // 32: kith.v1.Accounts.Erasure:output_type -> kith.v1.ErasureResponse
-	19, // 33: kith.v1.Accounts.Free:output_type -> kith.v1.FreeAccountResponse
-	21, // 34: kith.v1.Accounts.Record:output_type -> kith.v1.RecordErasureResponse
+	17, // 32: kith.v1.Accounts.ErasureStatus:output_type -> kith.v1.ErasureStatusResponse
+	19, // 33: kith.v1.Accounts.ReleaseUserId:output_type -> kith.v1.ReleaseUserIdResponse
+	21, // 34: kith.v1.Accounts.RecordErasure:output_type -> kith.v1.RecordErasureResponse
 	23, // 35: kith.v1.Accounts.Forget:output_type -> kith.v1.ForgetPersonResponse
 	25, // 36: kith.v1.Accounts.ForgetMessages:output_type -> kith.v1.ForgetMessagesResponse
 	27, // 37: kith.v1.Accounts.ForgetOwner:output_type -> kith.v1.ForgetOwnerResponse
-	29, // 38: kith.v1.Accounts.Favour:output_type -> kith.v1.FavourResponse
-	31, // 39: kith.v1.Accounts.ForgetRelative:output_type -> kith.v1.ForgetRelativeResponse
+	29, // 38: kith.v1.Accounts.NotePrivilege:output_type -> kith.v1.NotePrivilegeResponse
+	31, // 39: kith.v1.Accounts.ForgetRelation:output_type -> kith.v1.ForgetRelationResponse
 	20, // [20:40] is the sub-list for method output_type
 	0,  // [0:20] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name

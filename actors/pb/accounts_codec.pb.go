@@ -23,40 +23,44 @@ func (m *DeleteAccountResponse) CloneVT() *DeleteAccountResponse {
 	return ProtoClone(m).(*DeleteAccountResponse)
 }
 
-func (m *DeletionRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DeletionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeletionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeletionPolicyRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeletionPolicyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeletionPolicyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DeletionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeletionRequest) CloneVT() *DeletionRequest  { return ProtoClone(m).(*DeletionRequest) }
-
-func (m *DeletionResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DeletionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeletionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeletionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeletionResponse) CloneVT() *DeletionResponse { return ProtoClone(m).(*DeletionResponse) }
-
-func (m *KeepAccountRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepAccountRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepAccountRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *KeepAccountRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepAccountRequest) CloneVT() *KeepAccountRequest {
-	return ProtoClone(m).(*KeepAccountRequest)
+func (m *DeletionPolicyRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeletionPolicyRequest) CloneVT() *DeletionPolicyRequest {
+	return ProtoClone(m).(*DeletionPolicyRequest)
 }
 
-func (m *KeepAccountResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepAccountResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepAccountResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeletionPolicyResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeletionPolicyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeletionPolicyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KeepAccountResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepAccountResponse) CloneVT() *KeepAccountResponse {
-	return ProtoClone(m).(*KeepAccountResponse)
+func (m *DeletionPolicyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeletionPolicyResponse) CloneVT() *DeletionPolicyResponse {
+	return ProtoClone(m).(*DeletionPolicyResponse)
+}
+
+func (m *CancelAccountDeletionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CancelAccountDeletionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CancelAccountDeletionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CancelAccountDeletionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CancelAccountDeletionRequest) CloneVT() *CancelAccountDeletionRequest {
+	return ProtoClone(m).(*CancelAccountDeletionRequest)
+}
+
+func (m *CancelAccountDeletionResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CancelAccountDeletionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CancelAccountDeletionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CancelAccountDeletionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CancelAccountDeletionResponse) CloneVT() *CancelAccountDeletionResponse {
+	return ProtoClone(m).(*CancelAccountDeletionResponse)
 }
 
 func (m *GetAccountRequest) SizeVT() int                { return ProtoSize(m) }
@@ -77,37 +81,43 @@ func (m *GetAccountResponse) CloneVT() *GetAccountResponse {
 	return ProtoClone(m).(*GetAccountResponse)
 }
 
-func (m *SetIdleRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SetIdleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetIdleRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetIdleDaysRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetIdleDaysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetIdleDaysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetIdleRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetIdleRequest) CloneVT() *SetIdleRequest   { return ProtoClone(m).(*SetIdleRequest) }
+func (m *SetIdleDaysRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetIdleDaysRequest) CloneVT() *SetIdleDaysRequest {
+	return ProtoClone(m).(*SetIdleDaysRequest)
+}
 
-func (m *SetIdleResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SetIdleResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetIdleResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetIdleDaysResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetIdleDaysResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetIdleDaysResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetIdleResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetIdleResponse) CloneVT() *SetIdleResponse  { return ProtoClone(m).(*SetIdleResponse) }
+func (m *SetIdleDaysResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetIdleDaysResponse) CloneVT() *SetIdleDaysResponse {
+	return ProtoClone(m).(*SetIdleDaysResponse)
+}
 
-func (m *EndIdleRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *EndIdleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndIdleRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireIdleRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireIdleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireIdleRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndIdleRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndIdleRequest) CloneVT() *EndIdleRequest   { return ProtoClone(m).(*EndIdleRequest) }
+func (m *ExpireIdleRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ExpireIdleRequest) CloneVT() *ExpireIdleRequest { return ProtoClone(m).(*ExpireIdleRequest) }
 
-func (m *EndIdleResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *EndIdleResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndIdleResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireIdleResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireIdleResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireIdleResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndIdleResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndIdleResponse) CloneVT() *EndIdleResponse  { return ProtoClone(m).(*EndIdleResponse) }
+func (m *ExpireIdleResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireIdleResponse) CloneVT() *ExpireIdleResponse {
+	return ProtoClone(m).(*ExpireIdleResponse)
+}
 
 func (m *EraseAccountRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *EraseAccountRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -149,40 +159,44 @@ func (m *EraseAccountPageResponse) CloneVT() *EraseAccountPageResponse {
 	return ProtoClone(m).(*EraseAccountPageResponse)
 }
 
-func (m *ErasureRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ErasureRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ErasureRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ErasureStatusRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ErasureStatusRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ErasureStatusRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ErasureRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ErasureRequest) CloneVT() *ErasureRequest   { return ProtoClone(m).(*ErasureRequest) }
-
-func (m *ErasureResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ErasureResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ErasureResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ErasureResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ErasureResponse) CloneVT() *ErasureResponse  { return ProtoClone(m).(*ErasureResponse) }
-
-func (m *FreeAccountRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FreeAccountRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FreeAccountRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *FreeAccountRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FreeAccountRequest) CloneVT() *FreeAccountRequest {
-	return ProtoClone(m).(*FreeAccountRequest)
+func (m *ErasureStatusRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ErasureStatusRequest) CloneVT() *ErasureStatusRequest {
+	return ProtoClone(m).(*ErasureStatusRequest)
 }
 
-func (m *FreeAccountResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FreeAccountResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FreeAccountResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ErasureStatusResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ErasureStatusResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ErasureStatusResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FreeAccountResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FreeAccountResponse) CloneVT() *FreeAccountResponse {
-	return ProtoClone(m).(*FreeAccountResponse)
+func (m *ErasureStatusResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ErasureStatusResponse) CloneVT() *ErasureStatusResponse {
+	return ProtoClone(m).(*ErasureStatusResponse)
+}
+
+func (m *ReleaseUserIdRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReleaseUserIdRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReleaseUserIdRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReleaseUserIdRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReleaseUserIdRequest) CloneVT() *ReleaseUserIdRequest {
+	return ProtoClone(m).(*ReleaseUserIdRequest)
+}
+
+func (m *ReleaseUserIdResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReleaseUserIdResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReleaseUserIdResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReleaseUserIdResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReleaseUserIdResponse) CloneVT() *ReleaseUserIdResponse {
+	return ProtoClone(m).(*ReleaseUserIdResponse)
 }
 
 func (m *RecordErasureRequest) SizeVT() int                { return ProtoSize(m) }
@@ -265,38 +279,44 @@ func (m *ForgetOwnerResponse) CloneVT() *ForgetOwnerResponse {
 	return ProtoClone(m).(*ForgetOwnerResponse)
 }
 
-func (m *FavourRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *FavourRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *FavourRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *FavourRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *FavourRequest) CloneVT() *FavourRequest                      { return ProtoClone(m).(*FavourRequest) }
-
-func (m *FavourResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FavourResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FavourResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotePrivilegeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NotePrivilegeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotePrivilegeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FavourResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FavourResponse) CloneVT() *FavourResponse   { return ProtoClone(m).(*FavourResponse) }
-
-func (m *ForgetRelativeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ForgetRelativeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ForgetRelativeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ForgetRelativeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ForgetRelativeRequest) CloneVT() *ForgetRelativeRequest {
-	return ProtoClone(m).(*ForgetRelativeRequest)
+func (m *NotePrivilegeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotePrivilegeRequest) CloneVT() *NotePrivilegeRequest {
+	return ProtoClone(m).(*NotePrivilegeRequest)
 }
 
-func (m *ForgetRelativeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ForgetRelativeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ForgetRelativeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotePrivilegeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NotePrivilegeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotePrivilegeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ForgetRelativeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ForgetRelativeResponse) CloneVT() *ForgetRelativeResponse {
-	return ProtoClone(m).(*ForgetRelativeResponse)
+func (m *NotePrivilegeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotePrivilegeResponse) CloneVT() *NotePrivilegeResponse {
+	return ProtoClone(m).(*NotePrivilegeResponse)
+}
+
+func (m *ForgetRelationRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ForgetRelationRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ForgetRelationRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ForgetRelationRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ForgetRelationRequest) CloneVT() *ForgetRelationRequest {
+	return ProtoClone(m).(*ForgetRelationRequest)
+}
+
+func (m *ForgetRelationResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ForgetRelationResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ForgetRelationResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ForgetRelationResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ForgetRelationResponse) CloneVT() *ForgetRelationResponse {
+	return ProtoClone(m).(*ForgetRelationResponse)
 }
 
 func (m *AccountErased) SizeVT() int                                  { return ProtoSize(m) }
@@ -311,8 +331,8 @@ func (m *AccountIdle) MarshalToSizedBufferVT(b []byte) (int, error) { return Pro
 func (m *AccountIdle) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AccountIdle) CloneVT() *AccountIdle                        { return ProtoClone(m).(*AccountIdle) }
 
-func (m *Trace) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Trace) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Trace) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Trace) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Trace) CloneVT() *Trace                              { return ProtoClone(m).(*Trace) }
+func (m *DataLocation) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DataLocation) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DataLocation) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DataLocation) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DataLocation) CloneVT() *DataLocation                       { return ProtoClone(m).(*DataLocation) }

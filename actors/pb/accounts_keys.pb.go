@@ -3,21 +3,21 @@
 
 package pb
 
-// TraceKey is the key of a row of Trace.
-type TraceKey struct {
+// DataLocationKey is the key of a row of DataLocation.
+type DataLocationKey struct {
 	Entity Entity
 }
 
 // Row says which rows have such keys.
-func (TraceKey) Row() *Trace { return nil }
+func (DataLocationKey) Row() *DataLocation { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k TraceKey) AppendTo(b Key) Key {
+func (k DataLocationKey) AppendTo(b Key) Key {
 	return b.Entity(k.Entity)
 }
 
 // TakeFrom splits off a leading key.
-func (TraceKey) TakeFrom(b Key) (k TraceKey, rest Key) {
+func (DataLocationKey) TakeFrom(b Key) (k DataLocationKey, rest Key) {
 	k.Entity, b = b.TakeEntity()
 	return k, b
 }

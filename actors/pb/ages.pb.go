@@ -409,7 +409,7 @@ func (*ReportAgeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{5}
 }
 
-type ListDoubtedRequest struct {
+type ListAgeReportedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
@@ -417,20 +417,20 @@ type ListDoubtedRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListDoubtedRequest) Reset() {
-	*x = ListDoubtedRequest{}
+func (x *ListAgeReportedRequest) Reset() {
+	*x = ListAgeReportedRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListDoubtedRequest) String() string {
+func (x *ListAgeReportedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListDoubtedRequest) ProtoMessage() {}
+func (*ListAgeReportedRequest) ProtoMessage() {}
 
-func (x *ListDoubtedRequest) ProtoReflect() protoreflect.Message {
+func (x *ListAgeReportedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -442,47 +442,47 @@ func (x *ListDoubtedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListDoubtedRequest.ProtoReflect.Descriptor instead.
-func (*ListDoubtedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListAgeReportedRequest.ProtoReflect.Descriptor instead.
+func (*ListAgeReportedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *ListDoubtedRequest) GetCursor() string {
+func (x *ListAgeReportedRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *ListDoubtedRequest) GetLimit() uint32 {
+func (x *ListAgeReportedRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-type ListDoubtedResponse struct {
+type ListAgeReportedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*DoubtedPerson       `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
+	People        []*AgeCaseItem         `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListDoubtedResponse) Reset() {
-	*x = ListDoubtedResponse{}
+func (x *ListAgeReportedResponse) Reset() {
+	*x = ListAgeReportedResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListDoubtedResponse) String() string {
+func (x *ListAgeReportedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListDoubtedResponse) ProtoMessage() {}
+func (*ListAgeReportedResponse) ProtoMessage() {}
 
-func (x *ListDoubtedResponse) ProtoReflect() protoreflect.Message {
+func (x *ListAgeReportedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -494,19 +494,19 @@ func (x *ListDoubtedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListDoubtedResponse.ProtoReflect.Descriptor instead.
-func (*ListDoubtedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListAgeReportedResponse.ProtoReflect.Descriptor instead.
+func (*ListAgeReportedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *ListDoubtedResponse) GetPeople() []*DoubtedPerson {
+func (x *ListAgeReportedResponse) GetPeople() []*AgeCaseItem {
 	if x != nil {
 		return x.People
 	}
 	return nil
 }
 
-func (x *ListDoubtedResponse) GetCursor() string {
+func (x *ListAgeReportedResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -563,7 +563,7 @@ type AgeReportsResponse struct {
 	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // Correct or Dismiss was called for the person before.
 	FrozenUntil   int64                        `protobuf:"varint,3,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"` // As in GetAgeResponse.
 	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
-	Doubted       bool                         `protobuf:"varint,5,opt,name=doubted,proto3" json:"doubted,omitempty"` // They wait for a decision. Those who have reported them may have been erased.
+	Pending       bool                         `protobuf:"varint,5,opt,name=pending,proto3" json:"pending,omitempty"` // They wait for a decision. Those who have reported them may have been erased.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -626,9 +626,9 @@ func (x *AgeReportsResponse) GetReports() []*AgeReportsResponse_Report {
 	return nil
 }
 
-func (x *AgeReportsResponse) GetDoubted() bool {
+func (x *AgeReportsResponse) GetPending() bool {
 	if x != nil {
-		return x.Doubted
+		return x.Pending
 	}
 	return false
 }
@@ -638,7 +638,7 @@ type CorrectAgeRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	BirthDate string                 `protobuf:"bytes,3,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // As in DeclareAgeRequest.
-	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest; empty: only least_age counts.
+	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest; empty: only min_age counts.
 	// Confirms that the person is too young, and is to be erased. A date that says otherwise is refused.
 	Erase         bool `protobuf:"varint,5,opt,name=erase,proto3" json:"erase,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -842,27 +842,27 @@ func (*DismissAgeReportsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{13}
 }
 
-type DoubtAgeRequest struct {
+type ReceiveAgeReportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DoubtAgeRequest) Reset() {
-	*x = DoubtAgeRequest{}
+func (x *ReceiveAgeReportRequest) Reset() {
+	*x = ReceiveAgeReportRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DoubtAgeRequest) String() string {
+func (x *ReceiveAgeReportRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DoubtAgeRequest) ProtoMessage() {}
+func (*ReceiveAgeReportRequest) ProtoMessage() {}
 
-func (x *DoubtAgeRequest) ProtoReflect() protoreflect.Message {
+func (x *ReceiveAgeReportRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -874,38 +874,38 @@ func (x *DoubtAgeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DoubtAgeRequest.ProtoReflect.Descriptor instead.
-func (*DoubtAgeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReceiveAgeReportRequest.ProtoReflect.Descriptor instead.
+func (*ReceiveAgeReportRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *DoubtAgeRequest) GetUserId() string {
+func (x *ReceiveAgeReportRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type DoubtAgeResponse struct {
+type ReceiveAgeReportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DoubtAgeResponse) Reset() {
-	*x = DoubtAgeResponse{}
+func (x *ReceiveAgeReportResponse) Reset() {
+	*x = ReceiveAgeReportResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DoubtAgeResponse) String() string {
+func (x *ReceiveAgeReportResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DoubtAgeResponse) ProtoMessage() {}
+func (*ReceiveAgeReportResponse) ProtoMessage() {}
 
-func (x *DoubtAgeResponse) ProtoReflect() protoreflect.Message {
+func (x *ReceiveAgeReportResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -917,31 +917,31 @@ func (x *DoubtAgeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DoubtAgeResponse.ProtoReflect.Descriptor instead.
-func (*DoubtAgeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReceiveAgeReportResponse.ProtoReflect.Descriptor instead.
+func (*ReceiveAgeReportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{15}
 }
 
-type EndAgeDoubtRequest struct {
+type ExpireAgeReportsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndAgeDoubtRequest) Reset() {
-	*x = EndAgeDoubtRequest{}
+func (x *ExpireAgeReportsRequest) Reset() {
+	*x = ExpireAgeReportsRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndAgeDoubtRequest) String() string {
+func (x *ExpireAgeReportsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndAgeDoubtRequest) ProtoMessage() {}
+func (*ExpireAgeReportsRequest) ProtoMessage() {}
 
-func (x *EndAgeDoubtRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireAgeReportsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -953,31 +953,31 @@ func (x *EndAgeDoubtRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndAgeDoubtRequest.ProtoReflect.Descriptor instead.
-func (*EndAgeDoubtRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireAgeReportsRequest.ProtoReflect.Descriptor instead.
+func (*ExpireAgeReportsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{16}
 }
 
-type EndAgeDoubtResponse struct {
+type ExpireAgeReportsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndAgeDoubtResponse) Reset() {
-	*x = EndAgeDoubtResponse{}
+func (x *ExpireAgeReportsResponse) Reset() {
+	*x = ExpireAgeReportsResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndAgeDoubtResponse) String() string {
+func (x *ExpireAgeReportsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndAgeDoubtResponse) ProtoMessage() {}
+func (*ExpireAgeReportsResponse) ProtoMessage() {}
 
-func (x *EndAgeDoubtResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireAgeReportsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -989,33 +989,33 @@ func (x *EndAgeDoubtResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndAgeDoubtResponse.ProtoReflect.Descriptor instead.
-func (*EndAgeDoubtResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireAgeReportsResponse.ProtoReflect.Descriptor instead.
+func (*ExpireAgeReportsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{17}
 }
 
-type FileAgeDoubtRequest struct {
+type UpdateAgeQueueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`    // User number.
-	Person        *DoubtedPerson         `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // Absent: they are taken out.
+	Person        *AgeCaseItem           `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // Absent: they are taken out.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileAgeDoubtRequest) Reset() {
-	*x = FileAgeDoubtRequest{}
+func (x *UpdateAgeQueueRequest) Reset() {
+	*x = UpdateAgeQueueRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileAgeDoubtRequest) String() string {
+func (x *UpdateAgeQueueRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileAgeDoubtRequest) ProtoMessage() {}
+func (*UpdateAgeQueueRequest) ProtoMessage() {}
 
-func (x *FileAgeDoubtRequest) ProtoReflect() protoreflect.Message {
+func (x *UpdateAgeQueueRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1027,45 +1027,45 @@ func (x *FileAgeDoubtRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileAgeDoubtRequest.ProtoReflect.Descriptor instead.
-func (*FileAgeDoubtRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateAgeQueueRequest.ProtoReflect.Descriptor instead.
+func (*UpdateAgeQueueRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *FileAgeDoubtRequest) GetUser() uint64 {
+func (x *UpdateAgeQueueRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-func (x *FileAgeDoubtRequest) GetPerson() *DoubtedPerson {
+func (x *UpdateAgeQueueRequest) GetPerson() *AgeCaseItem {
 	if x != nil {
 		return x.Person
 	}
 	return nil
 }
 
-type FileAgeDoubtResponse struct {
+type UpdateAgeQueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileAgeDoubtResponse) Reset() {
-	*x = FileAgeDoubtResponse{}
+func (x *UpdateAgeQueueResponse) Reset() {
+	*x = UpdateAgeQueueResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileAgeDoubtResponse) String() string {
+func (x *UpdateAgeQueueResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileAgeDoubtResponse) ProtoMessage() {}
+func (*UpdateAgeQueueResponse) ProtoMessage() {}
 
-func (x *FileAgeDoubtResponse) ProtoReflect() protoreflect.Message {
+func (x *UpdateAgeQueueResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1077,12 +1077,12 @@ func (x *FileAgeDoubtResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileAgeDoubtResponse.ProtoReflect.Descriptor instead.
-func (*FileAgeDoubtResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateAgeQueueResponse.ProtoReflect.Descriptor instead.
+func (*UpdateAgeQueueResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{19}
 }
 
-type SaidOfAgeRequest struct {
+type AgeReportTextRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"` // User number.
@@ -1090,20 +1090,20 @@ type SaidOfAgeRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SaidOfAgeRequest) Reset() {
-	*x = SaidOfAgeRequest{}
+func (x *AgeReportTextRequest) Reset() {
+	*x = AgeReportTextRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SaidOfAgeRequest) String() string {
+func (x *AgeReportTextRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SaidOfAgeRequest) ProtoMessage() {}
+func (*AgeReportTextRequest) ProtoMessage() {}
 
-func (x *SaidOfAgeRequest) ProtoReflect() protoreflect.Message {
+func (x *AgeReportTextRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1115,46 +1115,46 @@ func (x *SaidOfAgeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SaidOfAgeRequest.ProtoReflect.Descriptor instead.
-func (*SaidOfAgeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AgeReportTextRequest.ProtoReflect.Descriptor instead.
+func (*AgeReportTextRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *SaidOfAgeRequest) GetUserId() string {
+func (x *AgeReportTextRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *SaidOfAgeRequest) GetAbout() uint64 {
+func (x *AgeReportTextRequest) GetAbout() uint64 {
 	if x != nil {
 		return x.About
 	}
 	return 0
 }
 
-type SaidOfAgeResponse struct {
+type AgeReportTextResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SaidOfAgeResponse) Reset() {
-	*x = SaidOfAgeResponse{}
+func (x *AgeReportTextResponse) Reset() {
+	*x = AgeReportTextResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SaidOfAgeResponse) String() string {
+func (x *AgeReportTextResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SaidOfAgeResponse) ProtoMessage() {}
+func (*AgeReportTextResponse) ProtoMessage() {}
 
-func (x *SaidOfAgeResponse) ProtoReflect() protoreflect.Message {
+func (x *AgeReportTextResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1166,39 +1166,39 @@ func (x *SaidOfAgeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SaidOfAgeResponse.ProtoReflect.Descriptor instead.
-func (*SaidOfAgeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AgeReportTextResponse.ProtoReflect.Descriptor instead.
+func (*AgeReportTextResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *SaidOfAgeResponse) GetReason() string {
+func (x *AgeReportTextResponse) GetReason() string {
 	if x != nil {
 		return x.Reason
 	}
 	return ""
 }
 
-type UnsayAgeRequest struct {
+type DeleteAgeReportTextRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	About         uint64                 `protobuf:"varint,1,opt,name=about,proto3" json:"about,omitempty"` // User number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnsayAgeRequest) Reset() {
-	*x = UnsayAgeRequest{}
+func (x *DeleteAgeReportTextRequest) Reset() {
+	*x = DeleteAgeReportTextRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnsayAgeRequest) String() string {
+func (x *DeleteAgeReportTextRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnsayAgeRequest) ProtoMessage() {}
+func (*DeleteAgeReportTextRequest) ProtoMessage() {}
 
-func (x *UnsayAgeRequest) ProtoReflect() protoreflect.Message {
+func (x *DeleteAgeReportTextRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1210,38 +1210,38 @@ func (x *UnsayAgeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnsayAgeRequest.ProtoReflect.Descriptor instead.
-func (*UnsayAgeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteAgeReportTextRequest.ProtoReflect.Descriptor instead.
+func (*DeleteAgeReportTextRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *UnsayAgeRequest) GetAbout() uint64 {
+func (x *DeleteAgeReportTextRequest) GetAbout() uint64 {
 	if x != nil {
 		return x.About
 	}
 	return 0
 }
 
-type UnsayAgeResponse struct {
+type DeleteAgeReportTextResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnsayAgeResponse) Reset() {
-	*x = UnsayAgeResponse{}
+func (x *DeleteAgeReportTextResponse) Reset() {
+	*x = DeleteAgeReportTextResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnsayAgeResponse) String() string {
+func (x *DeleteAgeReportTextResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnsayAgeResponse) ProtoMessage() {}
+func (*DeleteAgeReportTextResponse) ProtoMessage() {}
 
-func (x *UnsayAgeResponse) ProtoReflect() protoreflect.Message {
+func (x *DeleteAgeReportTextResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1253,31 +1253,31 @@ func (x *UnsayAgeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnsayAgeResponse.ProtoReflect.Descriptor instead.
-func (*UnsayAgeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteAgeReportTextResponse.ProtoReflect.Descriptor instead.
+func (*DeleteAgeReportTextResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{23}
 }
 
-type TurnAgeRequest struct {
+type AdvanceAgeBandRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TurnAgeRequest) Reset() {
-	*x = TurnAgeRequest{}
+func (x *AdvanceAgeBandRequest) Reset() {
+	*x = AdvanceAgeBandRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TurnAgeRequest) String() string {
+func (x *AdvanceAgeBandRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TurnAgeRequest) ProtoMessage() {}
+func (*AdvanceAgeBandRequest) ProtoMessage() {}
 
-func (x *TurnAgeRequest) ProtoReflect() protoreflect.Message {
+func (x *AdvanceAgeBandRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1289,31 +1289,31 @@ func (x *TurnAgeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TurnAgeRequest.ProtoReflect.Descriptor instead.
-func (*TurnAgeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AdvanceAgeBandRequest.ProtoReflect.Descriptor instead.
+func (*AdvanceAgeBandRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{24}
 }
 
-type TurnAgeResponse struct {
+type AdvanceAgeBandResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TurnAgeResponse) Reset() {
-	*x = TurnAgeResponse{}
+func (x *AdvanceAgeBandResponse) Reset() {
+	*x = AdvanceAgeBandResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TurnAgeResponse) String() string {
+func (x *AdvanceAgeBandResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TurnAgeResponse) ProtoMessage() {}
+func (*AdvanceAgeBandResponse) ProtoMessage() {}
 
-func (x *TurnAgeResponse) ProtoReflect() protoreflect.Message {
+func (x *AdvanceAgeBandResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1325,8 +1325,8 @@ func (x *TurnAgeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TurnAgeResponse.ProtoReflect.Descriptor instead.
-func (*TurnAgeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AdvanceAgeBandResponse.ProtoReflect.Descriptor instead.
+func (*AdvanceAgeBandResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{25}
 }
 
@@ -1506,28 +1506,28 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 	return 0
 }
 
-type RejudgeRequest struct {
+type RecheckRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // User ids.
-	Posed         bool                   `protobuf:"varint,2,opt,name=posed,proto3" json:"posed,omitempty"`  // These people are adults who have posed as minors.
+	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`                      // User ids.
+	FalseAge      bool                   `protobuf:"varint,2,opt,name=false_age,json=falseAge,proto3" json:"false_age,omitempty"` // These people are adults who have posed as minors.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RejudgeRequest) Reset() {
-	*x = RejudgeRequest{}
+func (x *RecheckRequest) Reset() {
+	*x = RecheckRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RejudgeRequest) String() string {
+func (x *RecheckRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RejudgeRequest) ProtoMessage() {}
+func (*RecheckRequest) ProtoMessage() {}
 
-func (x *RejudgeRequest) ProtoReflect() protoreflect.Message {
+func (x *RecheckRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1539,45 +1539,45 @@ func (x *RejudgeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RejudgeRequest.ProtoReflect.Descriptor instead.
-func (*RejudgeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecheckRequest.ProtoReflect.Descriptor instead.
+func (*RecheckRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{30}
 }
 
-func (x *RejudgeRequest) GetPeople() []string {
+func (x *RecheckRequest) GetPeople() []string {
 	if x != nil {
 		return x.People
 	}
 	return nil
 }
 
-func (x *RejudgeRequest) GetPosed() bool {
+func (x *RecheckRequest) GetFalseAge() bool {
 	if x != nil {
-		return x.Posed
+		return x.FalseAge
 	}
 	return false
 }
 
-type RejudgeResponse struct {
+type RecheckResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RejudgeResponse) Reset() {
-	*x = RejudgeResponse{}
+func (x *RecheckResponse) Reset() {
+	*x = RecheckResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RejudgeResponse) String() string {
+func (x *RecheckResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RejudgeResponse) ProtoMessage() {}
+func (*RecheckResponse) ProtoMessage() {}
 
-func (x *RejudgeResponse) ProtoReflect() protoreflect.Message {
+func (x *RecheckResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1589,32 +1589,32 @@ func (x *RejudgeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RejudgeResponse.ProtoReflect.Descriptor instead.
-func (*RejudgeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecheckResponse.ProtoReflect.Descriptor instead.
+func (*RecheckResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
 }
 
-type ReviewFavouringRequest struct {
+type RecheckPrivilegesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReviewFavouringRequest) Reset() {
-	*x = ReviewFavouringRequest{}
+func (x *RecheckPrivilegesRequest) Reset() {
+	*x = RecheckPrivilegesRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReviewFavouringRequest) String() string {
+func (x *RecheckPrivilegesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReviewFavouringRequest) ProtoMessage() {}
+func (*RecheckPrivilegesRequest) ProtoMessage() {}
 
-func (x *ReviewFavouringRequest) ProtoReflect() protoreflect.Message {
+func (x *RecheckPrivilegesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1626,38 +1626,38 @@ func (x *ReviewFavouringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReviewFavouringRequest.ProtoReflect.Descriptor instead.
-func (*ReviewFavouringRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecheckPrivilegesRequest.ProtoReflect.Descriptor instead.
+func (*RecheckPrivilegesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
 }
 
-func (x *ReviewFavouringRequest) GetCursor() string {
+func (x *RecheckPrivilegesRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-type ReviewFavouringResponse struct {
+type RecheckPrivilegesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReviewFavouringResponse) Reset() {
-	*x = ReviewFavouringResponse{}
+func (x *RecheckPrivilegesResponse) Reset() {
+	*x = RecheckPrivilegesResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReviewFavouringResponse) String() string {
+func (x *RecheckPrivilegesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReviewFavouringResponse) ProtoMessage() {}
+func (*RecheckPrivilegesResponse) ProtoMessage() {}
 
-func (x *ReviewFavouringResponse) ProtoReflect() protoreflect.Message {
+func (x *RecheckPrivilegesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1669,8 +1669,8 @@ func (x *ReviewFavouringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReviewFavouringResponse.ProtoReflect.Descriptor instead.
-func (*ReviewFavouringResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecheckPrivilegesResponse.ProtoReflect.Descriptor instead.
+func (*RecheckPrivilegesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
 }
 
@@ -1679,7 +1679,7 @@ func (*ReviewFavouringResponse) Descriptor() ([]byte, []int) {
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	Rejudged      bool                   `protobuf:"varint,4,opt,name=rejudged,proto3" json:"rejudged,omitempty"` // A stricter rule applies than was known. What the right age would have prevented ends.
+	Rechecked     bool                   `protobuf:"varint,4,opt,name=rechecked,proto3" json:"rechecked,omitempty"` // A stricter rule applies than was known. What the right age would have prevented ends.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1721,9 +1721,9 @@ func (x *AgeChanged) GetBand() AgeBand {
 	return AgeBand_AGE_UNKNOWN
 }
 
-func (x *AgeChanged) GetRejudged() bool {
+func (x *AgeChanged) GetRechecked() bool {
 	if x != nil {
-		return x.Rejudged
+		return x.Rechecked
 	}
 	return false
 }
@@ -1826,27 +1826,27 @@ func (x *Age) GetMinorUntil() int64 {
 	return 0
 }
 
-// A Poser is an adult who has posed as a minor, and had a tie with the user, who was one.
-type Poser struct {
+// A FalseAgeAdult is an adult who has posed as a minor, and had a tie with the user, who was one.
+type FalseAgeAdult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Poser) Reset() {
-	*x = Poser{}
+func (x *FalseAgeAdult) Reset() {
+	*x = FalseAgeAdult{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Poser) String() string {
+func (x *FalseAgeAdult) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Poser) ProtoMessage() {}
+func (*FalseAgeAdult) ProtoMessage() {}
 
-func (x *Poser) ProtoReflect() protoreflect.Message {
+func (x *FalseAgeAdult) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1858,8 +1858,8 @@ func (x *Poser) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Poser.ProtoReflect.Descriptor instead.
-func (*Poser) Descriptor() ([]byte, []int) {
+// Deprecated: Use FalseAgeAdult.ProtoReflect.Descriptor instead.
+func (*FalseAgeAdult) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
 }
 
@@ -1969,8 +1969,8 @@ func (x *AgeReport) GetReason() string {
 	return ""
 }
 
-// An AgeDoubt says who has reported the user. It is not in their export, which would betray these people.
-type AgeDoubt struct {
+// An AgeCase says who has reported the user. It is not in their export, which would betray these people.
+type AgeCase struct {
 	state         protoimpl.MessageState       `protogen:"open.v1"`
 	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"` // Without their reasons, which those who gave them have.
 	Until         int64                        `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`    // When it ends without a decision, in Unix milliseconds.
@@ -1979,20 +1979,20 @@ type AgeDoubt struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AgeDoubt) Reset() {
-	*x = AgeDoubt{}
+func (x *AgeCase) Reset() {
+	*x = AgeCase{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AgeDoubt) String() string {
+func (x *AgeCase) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AgeDoubt) ProtoMessage() {}
+func (*AgeCase) ProtoMessage() {}
 
-func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
+func (x *AgeCase) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2004,34 +2004,34 @@ func (x *AgeDoubt) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AgeDoubt.ProtoReflect.Descriptor instead.
-func (*AgeDoubt) Descriptor() ([]byte, []int) {
+// Deprecated: Use AgeCase.ProtoReflect.Descriptor instead.
+func (*AgeCase) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{39}
 }
 
-func (x *AgeDoubt) GetReports() []*AgeReportsResponse_Report {
+func (x *AgeCase) GetReports() []*AgeReportsResponse_Report {
 	if x != nil {
 		return x.Reports
 	}
 	return nil
 }
 
-func (x *AgeDoubt) GetUntil() int64 {
+func (x *AgeCase) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *AgeDoubt) GetFrozen() bool {
+func (x *AgeCase) GetFrozen() bool {
 	if x != nil {
 		return x.Frozen
 	}
 	return false
 }
 
-// A DoubtedPerson is somebody who may be too young.
-type DoubtedPerson struct {
+// An AgeCaseItem is somebody who may be too young.
+type AgeCaseItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // Of the first report, in Unix milliseconds.
@@ -2041,20 +2041,20 @@ type DoubtedPerson struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DoubtedPerson) Reset() {
-	*x = DoubtedPerson{}
+func (x *AgeCaseItem) Reset() {
+	*x = AgeCaseItem{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DoubtedPerson) String() string {
+func (x *AgeCaseItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DoubtedPerson) ProtoMessage() {}
+func (*AgeCaseItem) ProtoMessage() {}
 
-func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
+func (x *AgeCaseItem) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2066,33 +2066,33 @@ func (x *DoubtedPerson) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DoubtedPerson.ProtoReflect.Descriptor instead.
-func (*DoubtedPerson) Descriptor() ([]byte, []int) {
+// Deprecated: Use AgeCaseItem.ProtoReflect.Descriptor instead.
+func (*AgeCaseItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{40}
 }
 
-func (x *DoubtedPerson) GetUserId() string {
+func (x *AgeCaseItem) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *DoubtedPerson) GetSince() int64 {
+func (x *AgeCaseItem) GetSince() int64 {
 	if x != nil {
 		return x.Since
 	}
 	return 0
 }
 
-func (x *DoubtedPerson) GetReports() uint32 {
+func (x *AgeCaseItem) GetReports() uint32 {
 	if x != nil {
 		return x.Reports
 	}
 	return 0
 }
 
-func (x *DoubtedPerson) GetFrozen() bool {
+func (x *AgeCaseItem) GetFrozen() bool {
 	if x != nil {
 		return x.Frozen
 	}
@@ -2194,12 +2194,12 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x13\n" +
-	"\x11ReportAgeResponse\"B\n" +
-	"\x12ListDoubtedRequest\x12\x16\n" +
+	"\x11ReportAgeResponse\"F\n" +
+	"\x16ListAgeReportedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"]\n" +
-	"\x13ListDoubtedResponse\x12.\n" +
-	"\x06people\x18\x01 \x03(\v2\x16.kith.v1.DoubtedPersonR\x06people\x12\x16\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
+	"\x17ListAgeReportedResponse\x12,\n" +
+	"\x06people\x18\x01 \x03(\v2\x14.kith.v1.AgeCaseItemR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\",\n" +
 	"\x11AgeReportsRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb0\x02\n" +
@@ -2208,7 +2208,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\achecked\x18\x02 \x01(\bR\achecked\x12!\n" +
 	"\ffrozen_until\x18\x03 \x01(\x03R\vfrozenUntil\x12<\n" +
 	"\areports\x18\x04 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x18\n" +
-	"\adoubted\x18\x05 \x01(\bR\adoubted\x1a_\n" +
+	"\apending\x18\x05 \x01(\bR\apending\x1a_\n" +
 	"\x06Report\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -2228,26 +2228,26 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x1b\n" +
-	"\x19DismissAgeReportsResponse\"*\n" +
-	"\x0fDoubtAgeRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x12\n" +
-	"\x10DoubtAgeResponse\"\x14\n" +
-	"\x12EndAgeDoubtRequest\"\x15\n" +
-	"\x13EndAgeDoubtResponse\"Y\n" +
-	"\x13FileAgeDoubtRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\x12.\n" +
-	"\x06person\x18\x02 \x01(\v2\x16.kith.v1.DoubtedPersonR\x06person\"\x16\n" +
-	"\x14FileAgeDoubtResponse\"A\n" +
-	"\x10SaidOfAgeRequest\x12\x17\n" +
+	"\x19DismissAgeReportsResponse\"2\n" +
+	"\x17ReceiveAgeReportRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x1a\n" +
+	"\x18ReceiveAgeReportResponse\"\x19\n" +
+	"\x17ExpireAgeReportsRequest\"\x1a\n" +
+	"\x18ExpireAgeReportsResponse\"Y\n" +
+	"\x15UpdateAgeQueueRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\x12,\n" +
+	"\x06person\x18\x02 \x01(\v2\x14.kith.v1.AgeCaseItemR\x06person\"\x18\n" +
+	"\x16UpdateAgeQueueResponse\"E\n" +
+	"\x14AgeReportTextRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05about\x18\x02 \x01(\x04R\x05about\"+\n" +
-	"\x11SaidOfAgeResponse\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\"'\n" +
-	"\x0fUnsayAgeRequest\x12\x14\n" +
-	"\x05about\x18\x01 \x01(\x04R\x05about\"\x12\n" +
-	"\x10UnsayAgeResponse\"\x10\n" +
-	"\x0eTurnAgeRequest\"\x11\n" +
-	"\x0fTurnAgeResponse\"?\n" +
+	"\x05about\x18\x02 \x01(\x04R\x05about\"/\n" +
+	"\x15AgeReportTextResponse\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"2\n" +
+	"\x1aDeleteAgeReportTextRequest\x12\x14\n" +
+	"\x05about\x18\x01 \x01(\x04R\x05about\"\x1d\n" +
+	"\x1bDeleteAgeReportTextResponse\"\x17\n" +
+	"\x15AdvanceAgeBandRequest\"\x18\n" +
+	"\x16AdvanceAgeBandResponse\"?\n" +
 	"\x13RefuseDeviceRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\"\x16\n" +
@@ -2255,18 +2255,18 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x14DeviceRefusalRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"-\n" +
 	"\x15DeviceRefusalResponse\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until\">\n" +
-	"\x0eRejudgeRequest\x12\x16\n" +
-	"\x06people\x18\x01 \x03(\tR\x06people\x12\x14\n" +
-	"\x05posed\x18\x02 \x01(\bR\x05posed\"\x11\n" +
-	"\x0fRejudgeResponse\"0\n" +
-	"\x16ReviewFavouringRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x19\n" +
-	"\x17ReviewFavouringResponse\"g\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until\"E\n" +
+	"\x0eRecheckRequest\x12\x16\n" +
+	"\x06people\x18\x01 \x03(\tR\x06people\x12\x1b\n" +
+	"\tfalse_age\x18\x02 \x01(\bR\bfalseAge\"\x11\n" +
+	"\x0fRecheckResponse\"2\n" +
+	"\x18RecheckPrivilegesRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x1b\n" +
+	"\x19RecheckPrivilegesResponse\"i\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1a\n" +
-	"\brejudged\x18\x04 \x01(\bR\brejudged:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\x99\x02\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1c\n" +
+	"\trechecked\x18\x04 \x01(\bR\trechecked:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\x99\x02\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
@@ -2276,20 +2276,20 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
 	"was_frozen\x18\x06 \x01(\bR\twasFrozen\x12\x1f\n" +
 	"\vminor_until\x18\a \x01(\x03R\n" +
-	"minorUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"=\n" +
-	"\x05Poser:4\x9a\xb5\x180\b\xd5\x01\x1a\"to protect them if they are minors0\x01@\x01J\x01\x03X\x01\"\x89\x01\n" +
+	"minorUntil:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"E\n" +
+	"\rFalseAgeAdult:4\x9a\xb5\x180\b\xd5\x01\x1a\"to protect them if they are minors0\x01@\x01J\x01\x03X\x01\"\x89\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbc\x01\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbb\x01\n" +
 	"\tAgeReport\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason:n\x9a\xb5\x18j\b\xd2\x01\x1a3to tell the operator that somebody may be too young*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0fage_report_lifer\x02at\"\xd0\x01\n" +
-	"\bAgeDoubt\x12<\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason:m\x9a\xb5\x18i\b\xd2\x01\x1a3to tell the operator that somebody may be too young*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0eage_report_ttlr\x02at\"\xcf\x01\n" +
+	"\aAgeCase\x12<\n" +
 	"\areports\x18\x01 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06frozen\x18\x03 \x01(\bR\x06frozen:X\x9a\xb5\x18T\b\xd3\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01X\x01\"\xcd\x01\n" +
-	"\rDoubtedPerson\x12\x17\n" +
+	"\x06frozen\x18\x03 \x01(\bR\x06frozen:X\x9a\xb5\x18T\b\xd3\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01X\x01\"\xcb\x01\n" +
+	"\vAgeCaseItem\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
 	"\areports\x18\x03 \x01(\rR\areports\x12\x16\n" +
@@ -2299,27 +2299,28 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\xb7\v\n" +
+	"\x05ADULT\x10\x042\xc0\f\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12E\n" +
 	"\x03Get\x12\x16.kith.v1.GetAgeRequest\x1a\x17.kith.v1.GetAgeResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12K\n" +
 	"\x06Report\x12\x19.kith.v1.ReportAgeRequest\x1a\x1a.kith.v1.ReportAgeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12U\n" +
-	"\aDoubted\x12\x1b.kith.v1.ListDoubtedRequest\x1a\x1c.kith.v1.ListDoubtedResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12\\\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12b\n" +
+	"\fListReported\x12\x1f.kith.v1.ListAgeReportedRequest\x1a .kith.v1.ListAgeReportedResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12\\\n" +
 	"\aReports\x12\x1a.kith.v1.AgeReportsRequest\x1a\x1b.kith.v1.AgeReportsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12[\n" +
 	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x03\x12i\n" +
-	"\aDismiss\x12!.kith.v1.DismissAgeReportsRequest\x1a\".kith.v1.DismissAgeReportsResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12H\n" +
-	"\x05Doubt\x12\x18.kith.v1.DoubtAgeRequest\x1a\x19.kith.v1.DoubtAgeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12S\n" +
-	"\bEndDoubt\x12\x1b.kith.v1.EndAgeDoubtRequest\x1a\x1c.kith.v1.EndAgeDoubtResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
-	"\x04File\x12\x1c.kith.v1.FileAgeDoubtRequest\x1a\x1d.kith.v1.FileAgeDoubtResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12U\n" +
-	"\x04Said\x12\x19.kith.v1.SaidOfAgeRequest\x1a\x1a.kith.v1.SaidOfAgeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12J\n" +
-	"\x05Unsay\x12\x18.kith.v1.UnsayAgeRequest\x1a\x19.kith.v1.UnsayAgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12E\n" +
-	"\x04Turn\x12\x17.kith.v1.TurnAgeRequest\x1a\x18.kith.v1.TurnAgeResponse\"\n" +
+	"\aDismiss\x12!.kith.v1.DismissAgeReportsRequest\x1a\".kith.v1.DismissAgeReportsResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12`\n" +
+	"\rReceiveReport\x12 .kith.v1.ReceiveAgeReportRequest\x1a!.kith.v1.ReceiveAgeReportResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
+	"\rExpireReports\x12 .kith.v1.ExpireAgeReportsRequest\x1a!.kith.v1.ExpireAgeReportsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
+	"\vUpdateQueue\x12\x1e.kith.v1.UpdateAgeQueueRequest\x1a\x1f.kith.v1.UpdateAgeQueueResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12c\n" +
+	"\n" +
+	"ReportText\x12\x1d.kith.v1.AgeReportTextRequest\x1a\x1e.kith.v1.AgeReportTextResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12k\n" +
+	"\x10DeleteReportText\x12#.kith.v1.DeleteAgeReportTextRequest\x1a$.kith.v1.DeleteAgeReportTextResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Z\n" +
+	"\vAdvanceBand\x12\x1e.kith.v1.AdvanceAgeBandRequest\x1a\x1f.kith.v1.AdvanceAgeBandResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12J\n" +
-	"\aRejudge\x12\x17.kith.v1.RejudgeRequest\x1a\x18.kith.v1.RejudgeResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12b\n" +
-	"\x0fReviewFavouring\x12\x1f.kith.v1.ReviewFavouringRequest\x1a .kith.v1.ReviewFavouringResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\aRecheck\x12\x17.kith.v1.RecheckRequest\x1a\x18.kith.v1.RecheckResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12h\n" +
+	"\x11RecheckPrivileges\x12!.kith.v1.RecheckPrivilegesRequest\x1a\".kith.v1.RecheckPrivilegesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
 	"\fRefuseDevice\x12\x1c.kith.v1.RefuseDeviceRequest\x1a\x1d.kith.v1.RefuseDeviceResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12c\n" +
 	"\rDeviceRefusal\x12\x1d.kith.v1.DeviceRefusalRequest\x1a\x1e.kith.v1.DeviceRefusalResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2338,93 +2339,93 @@ func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
 var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_ages_ages_proto_goTypes = []any{
-	(AgeBand)(0),                      // 0: kith.v1.AgeBand
-	(*DeclareAgeRequest)(nil),         // 1: kith.v1.DeclareAgeRequest
-	(*DeclareAgeResponse)(nil),        // 2: kith.v1.DeclareAgeResponse
-	(*GetAgeRequest)(nil),             // 3: kith.v1.GetAgeRequest
-	(*GetAgeResponse)(nil),            // 4: kith.v1.GetAgeResponse
-	(*ReportAgeRequest)(nil),          // 5: kith.v1.ReportAgeRequest
-	(*ReportAgeResponse)(nil),         // 6: kith.v1.ReportAgeResponse
-	(*ListDoubtedRequest)(nil),        // 7: kith.v1.ListDoubtedRequest
-	(*ListDoubtedResponse)(nil),       // 8: kith.v1.ListDoubtedResponse
-	(*AgeReportsRequest)(nil),         // 9: kith.v1.AgeReportsRequest
-	(*AgeReportsResponse)(nil),        // 10: kith.v1.AgeReportsResponse
-	(*CorrectAgeRequest)(nil),         // 11: kith.v1.CorrectAgeRequest
-	(*CorrectAgeResponse)(nil),        // 12: kith.v1.CorrectAgeResponse
-	(*DismissAgeReportsRequest)(nil),  // 13: kith.v1.DismissAgeReportsRequest
-	(*DismissAgeReportsResponse)(nil), // 14: kith.v1.DismissAgeReportsResponse
-	(*DoubtAgeRequest)(nil),           // 15: kith.v1.DoubtAgeRequest
-	(*DoubtAgeResponse)(nil),          // 16: kith.v1.DoubtAgeResponse
-	(*EndAgeDoubtRequest)(nil),        // 17: kith.v1.EndAgeDoubtRequest
-	(*EndAgeDoubtResponse)(nil),       // 18: kith.v1.EndAgeDoubtResponse
-	(*FileAgeDoubtRequest)(nil),       // 19: kith.v1.FileAgeDoubtRequest
-	(*FileAgeDoubtResponse)(nil),      // 20: kith.v1.FileAgeDoubtResponse
-	(*SaidOfAgeRequest)(nil),          // 21: kith.v1.SaidOfAgeRequest
-	(*SaidOfAgeResponse)(nil),         // 22: kith.v1.SaidOfAgeResponse
-	(*UnsayAgeRequest)(nil),           // 23: kith.v1.UnsayAgeRequest
-	(*UnsayAgeResponse)(nil),          // 24: kith.v1.UnsayAgeResponse
-	(*TurnAgeRequest)(nil),            // 25: kith.v1.TurnAgeRequest
-	(*TurnAgeResponse)(nil),           // 26: kith.v1.TurnAgeResponse
-	(*RefuseDeviceRequest)(nil),       // 27: kith.v1.RefuseDeviceRequest
-	(*RefuseDeviceResponse)(nil),      // 28: kith.v1.RefuseDeviceResponse
-	(*DeviceRefusalRequest)(nil),      // 29: kith.v1.DeviceRefusalRequest
-	(*DeviceRefusalResponse)(nil),     // 30: kith.v1.DeviceRefusalResponse
-	(*RejudgeRequest)(nil),            // 31: kith.v1.RejudgeRequest
-	(*RejudgeResponse)(nil),           // 32: kith.v1.RejudgeResponse
-	(*ReviewFavouringRequest)(nil),    // 33: kith.v1.ReviewFavouringRequest
-	(*ReviewFavouringResponse)(nil),   // 34: kith.v1.ReviewFavouringResponse
-	(*AgeChanged)(nil),                // 35: kith.v1.AgeChanged
-	(*Age)(nil),                       // 36: kith.v1.Age
-	(*Poser)(nil),                     // 37: kith.v1.Poser
-	(*AgeRefusal)(nil),                // 38: kith.v1.AgeRefusal
-	(*AgeReport)(nil),                 // 39: kith.v1.AgeReport
-	(*AgeDoubt)(nil),                  // 40: kith.v1.AgeDoubt
-	(*DoubtedPerson)(nil),             // 41: kith.v1.DoubtedPerson
-	(*AgeReportsResponse_Report)(nil), // 42: kith.v1.AgeReportsResponse.Report
+	(AgeBand)(0),                        // 0: kith.v1.AgeBand
+	(*DeclareAgeRequest)(nil),           // 1: kith.v1.DeclareAgeRequest
+	(*DeclareAgeResponse)(nil),          // 2: kith.v1.DeclareAgeResponse
+	(*GetAgeRequest)(nil),               // 3: kith.v1.GetAgeRequest
+	(*GetAgeResponse)(nil),              // 4: kith.v1.GetAgeResponse
+	(*ReportAgeRequest)(nil),            // 5: kith.v1.ReportAgeRequest
+	(*ReportAgeResponse)(nil),           // 6: kith.v1.ReportAgeResponse
+	(*ListAgeReportedRequest)(nil),      // 7: kith.v1.ListAgeReportedRequest
+	(*ListAgeReportedResponse)(nil),     // 8: kith.v1.ListAgeReportedResponse
+	(*AgeReportsRequest)(nil),           // 9: kith.v1.AgeReportsRequest
+	(*AgeReportsResponse)(nil),          // 10: kith.v1.AgeReportsResponse
+	(*CorrectAgeRequest)(nil),           // 11: kith.v1.CorrectAgeRequest
+	(*CorrectAgeResponse)(nil),          // 12: kith.v1.CorrectAgeResponse
+	(*DismissAgeReportsRequest)(nil),    // 13: kith.v1.DismissAgeReportsRequest
+	(*DismissAgeReportsResponse)(nil),   // 14: kith.v1.DismissAgeReportsResponse
+	(*ReceiveAgeReportRequest)(nil),     // 15: kith.v1.ReceiveAgeReportRequest
+	(*ReceiveAgeReportResponse)(nil),    // 16: kith.v1.ReceiveAgeReportResponse
+	(*ExpireAgeReportsRequest)(nil),     // 17: kith.v1.ExpireAgeReportsRequest
+	(*ExpireAgeReportsResponse)(nil),    // 18: kith.v1.ExpireAgeReportsResponse
+	(*UpdateAgeQueueRequest)(nil),       // 19: kith.v1.UpdateAgeQueueRequest
+	(*UpdateAgeQueueResponse)(nil),      // 20: kith.v1.UpdateAgeQueueResponse
+	(*AgeReportTextRequest)(nil),        // 21: kith.v1.AgeReportTextRequest
+	(*AgeReportTextResponse)(nil),       // 22: kith.v1.AgeReportTextResponse
+	(*DeleteAgeReportTextRequest)(nil),  // 23: kith.v1.DeleteAgeReportTextRequest
+	(*DeleteAgeReportTextResponse)(nil), // 24: kith.v1.DeleteAgeReportTextResponse
+	(*AdvanceAgeBandRequest)(nil),       // 25: kith.v1.AdvanceAgeBandRequest
+	(*AdvanceAgeBandResponse)(nil),      // 26: kith.v1.AdvanceAgeBandResponse
+	(*RefuseDeviceRequest)(nil),         // 27: kith.v1.RefuseDeviceRequest
+	(*RefuseDeviceResponse)(nil),        // 28: kith.v1.RefuseDeviceResponse
+	(*DeviceRefusalRequest)(nil),        // 29: kith.v1.DeviceRefusalRequest
+	(*DeviceRefusalResponse)(nil),       // 30: kith.v1.DeviceRefusalResponse
+	(*RecheckRequest)(nil),              // 31: kith.v1.RecheckRequest
+	(*RecheckResponse)(nil),             // 32: kith.v1.RecheckResponse
+	(*RecheckPrivilegesRequest)(nil),    // 33: kith.v1.RecheckPrivilegesRequest
+	(*RecheckPrivilegesResponse)(nil),   // 34: kith.v1.RecheckPrivilegesResponse
+	(*AgeChanged)(nil),                  // 35: kith.v1.AgeChanged
+	(*Age)(nil),                         // 36: kith.v1.Age
+	(*FalseAgeAdult)(nil),               // 37: kith.v1.FalseAgeAdult
+	(*AgeRefusal)(nil),                  // 38: kith.v1.AgeRefusal
+	(*AgeReport)(nil),                   // 39: kith.v1.AgeReport
+	(*AgeCase)(nil),                     // 40: kith.v1.AgeCase
+	(*AgeCaseItem)(nil),                 // 41: kith.v1.AgeCaseItem
+	(*AgeReportsResponse_Report)(nil),   // 42: kith.v1.AgeReportsResponse.Report
 }
 var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
-	41, // 2: kith.v1.ListDoubtedResponse.people:type_name -> kith.v1.DoubtedPerson
+	41, // 2: kith.v1.ListAgeReportedResponse.people:type_name -> kith.v1.AgeCaseItem
 	0,  // 3: kith.v1.AgeReportsResponse.band:type_name -> kith.v1.AgeBand
 	42, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	0,  // 5: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
-	41, // 6: kith.v1.FileAgeDoubtRequest.person:type_name -> kith.v1.DoubtedPerson
+	41, // 6: kith.v1.UpdateAgeQueueRequest.person:type_name -> kith.v1.AgeCaseItem
 	0,  // 7: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
 	0,  // 8: kith.v1.Age.band:type_name -> kith.v1.AgeBand
-	42, // 9: kith.v1.AgeDoubt.reports:type_name -> kith.v1.AgeReportsResponse.Report
+	42, // 9: kith.v1.AgeCase.reports:type_name -> kith.v1.AgeReportsResponse.Report
 	1,  // 10: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
 	3,  // 11: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
 	5,  // 12: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
-	7,  // 13: kith.v1.Ages.Doubted:input_type -> kith.v1.ListDoubtedRequest
+	7,  // 13: kith.v1.Ages.ListReported:input_type -> kith.v1.ListAgeReportedRequest
 	9,  // 14: kith.v1.Ages.Reports:input_type -> kith.v1.AgeReportsRequest
 	11, // 15: kith.v1.Ages.Correct:input_type -> kith.v1.CorrectAgeRequest
 	13, // 16: kith.v1.Ages.Dismiss:input_type -> kith.v1.DismissAgeReportsRequest
-	15, // 17: kith.v1.Ages.Doubt:input_type -> kith.v1.DoubtAgeRequest
-	17, // 18: kith.v1.Ages.EndDoubt:input_type -> kith.v1.EndAgeDoubtRequest
-	19, // 19: kith.v1.Ages.File:input_type -> kith.v1.FileAgeDoubtRequest
-	21, // 20: kith.v1.Ages.Said:input_type -> kith.v1.SaidOfAgeRequest
-	23, // 21: kith.v1.Ages.Unsay:input_type -> kith.v1.UnsayAgeRequest
-	25, // 22: kith.v1.Ages.Turn:input_type -> kith.v1.TurnAgeRequest
-	31, // 23: kith.v1.Ages.Rejudge:input_type -> kith.v1.RejudgeRequest
-	33, // 24: kith.v1.Ages.ReviewFavouring:input_type -> kith.v1.ReviewFavouringRequest
+	15, // 17: kith.v1.Ages.ReceiveReport:input_type -> kith.v1.ReceiveAgeReportRequest
+	17, // 18: kith.v1.Ages.ExpireReports:input_type -> kith.v1.ExpireAgeReportsRequest
+	19, // 19: kith.v1.Ages.UpdateQueue:input_type -> kith.v1.UpdateAgeQueueRequest
+	21, // 20: kith.v1.Ages.ReportText:input_type -> kith.v1.AgeReportTextRequest
+	23, // 21: kith.v1.Ages.DeleteReportText:input_type -> kith.v1.DeleteAgeReportTextRequest
+	25, // 22: kith.v1.Ages.AdvanceBand:input_type -> kith.v1.AdvanceAgeBandRequest
+	31, // 23: kith.v1.Ages.Recheck:input_type -> kith.v1.RecheckRequest
+	33, // 24: kith.v1.Ages.RecheckPrivileges:input_type -> kith.v1.RecheckPrivilegesRequest
 	27, // 25: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
 	29, // 26: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
 	2,  // 27: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
 	4,  // 28: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
 	6,  // 29: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
-	8,  // 30: kith.v1.Ages.Doubted:output_type -> kith.v1.ListDoubtedResponse
+	8,  // 30: kith.v1.Ages.ListReported:output_type -> kith.v1.ListAgeReportedResponse
 	10, // 31: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
 	12, // 32: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
 	14, // 33: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
-	16, // 34: kith.v1.Ages.Doubt:output_type -> kith.v1.DoubtAgeResponse
-	18, // 35: kith.v1.Ages.EndDoubt:output_type -> kith.v1.EndAgeDoubtResponse
-	20, // 36: kith.v1.Ages.File:output_type -> kith.v1.FileAgeDoubtResponse
-	22, // 37: kith.v1.Ages.Said:output_type -> kith.v1.SaidOfAgeResponse
-	24, // 38: kith.v1.Ages.Unsay:output_type -> kith.v1.UnsayAgeResponse
-	26, // 39: kith.v1.Ages.Turn:output_type -> kith.v1.TurnAgeResponse
-	32, // 40: kith.v1.Ages.Rejudge:output_type -> kith.v1.RejudgeResponse
-	34, // 41: kith.v1.Ages.ReviewFavouring:output_type -> kith.v1.ReviewFavouringResponse
+	16, // 34: kith.v1.Ages.ReceiveReport:output_type -> kith.v1.ReceiveAgeReportResponse
+	18, // 35: kith.v1.Ages.ExpireReports:output_type -> kith.v1.ExpireAgeReportsResponse
+	20, // 36: kith.v1.Ages.UpdateQueue:output_type -> kith.v1.UpdateAgeQueueResponse
+	22, // 37: kith.v1.Ages.ReportText:output_type -> kith.v1.AgeReportTextResponse
+	24, // 38: kith.v1.Ages.DeleteReportText:output_type -> kith.v1.DeleteAgeReportTextResponse
+	26, // 39: kith.v1.Ages.AdvanceBand:output_type -> kith.v1.AdvanceAgeBandResponse
+	32, // 40: kith.v1.Ages.Recheck:output_type -> kith.v1.RecheckResponse
+	34, // 41: kith.v1.Ages.RecheckPrivileges:output_type -> kith.v1.RecheckPrivilegesResponse
 	28, // 42: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
 	30, // 43: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
 	27, // [27:44] is the sub-list for method output_type

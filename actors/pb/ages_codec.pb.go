@@ -51,24 +51,24 @@ func (m *ReportAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ReportAgeResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *ReportAgeResponse) CloneVT() *ReportAgeResponse { return ProtoClone(m).(*ReportAgeResponse) }
 
-func (m *ListDoubtedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ListDoubtedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListDoubtedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListAgeReportedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListAgeReportedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListAgeReportedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListDoubtedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListDoubtedRequest) CloneVT() *ListDoubtedRequest {
-	return ProtoClone(m).(*ListDoubtedRequest)
+func (m *ListAgeReportedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListAgeReportedRequest) CloneVT() *ListAgeReportedRequest {
+	return ProtoClone(m).(*ListAgeReportedRequest)
 }
 
-func (m *ListDoubtedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ListDoubtedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListDoubtedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListAgeReportedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListAgeReportedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListAgeReportedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListDoubtedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListDoubtedResponse) CloneVT() *ListDoubtedResponse {
-	return ProtoClone(m).(*ListDoubtedResponse)
+func (m *ListAgeReportedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListAgeReportedResponse) CloneVT() *ListAgeReportedResponse {
+	return ProtoClone(m).(*ListAgeReportedResponse)
 }
 
 func (m *AgeReportsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -137,109 +137,125 @@ func (m *DismissAgeReportsResponse) CloneVT() *DismissAgeReportsResponse {
 	return ProtoClone(m).(*DismissAgeReportsResponse)
 }
 
-func (m *DoubtAgeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DoubtAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DoubtAgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReceiveAgeReportRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReceiveAgeReportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReceiveAgeReportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DoubtAgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DoubtAgeRequest) CloneVT() *DoubtAgeRequest  { return ProtoClone(m).(*DoubtAgeRequest) }
-
-func (m *DoubtAgeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DoubtAgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DoubtAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DoubtAgeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DoubtAgeResponse) CloneVT() *DoubtAgeResponse { return ProtoClone(m).(*DoubtAgeResponse) }
-
-func (m *EndAgeDoubtRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *EndAgeDoubtRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndAgeDoubtRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *EndAgeDoubtRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndAgeDoubtRequest) CloneVT() *EndAgeDoubtRequest {
-	return ProtoClone(m).(*EndAgeDoubtRequest)
+func (m *ReceiveAgeReportRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReceiveAgeReportRequest) CloneVT() *ReceiveAgeReportRequest {
+	return ProtoClone(m).(*ReceiveAgeReportRequest)
 }
 
-func (m *EndAgeDoubtResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *EndAgeDoubtResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndAgeDoubtResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReceiveAgeReportResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReceiveAgeReportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReceiveAgeReportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndAgeDoubtResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndAgeDoubtResponse) CloneVT() *EndAgeDoubtResponse {
-	return ProtoClone(m).(*EndAgeDoubtResponse)
+func (m *ReceiveAgeReportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReceiveAgeReportResponse) CloneVT() *ReceiveAgeReportResponse {
+	return ProtoClone(m).(*ReceiveAgeReportResponse)
 }
 
-func (m *FileAgeDoubtRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FileAgeDoubtRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileAgeDoubtRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireAgeReportsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireAgeReportsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireAgeReportsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileAgeDoubtRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileAgeDoubtRequest) CloneVT() *FileAgeDoubtRequest {
-	return ProtoClone(m).(*FileAgeDoubtRequest)
+func (m *ExpireAgeReportsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireAgeReportsRequest) CloneVT() *ExpireAgeReportsRequest {
+	return ProtoClone(m).(*ExpireAgeReportsRequest)
 }
 
-func (m *FileAgeDoubtResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FileAgeDoubtResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileAgeDoubtResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireAgeReportsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireAgeReportsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireAgeReportsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileAgeDoubtResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileAgeDoubtResponse) CloneVT() *FileAgeDoubtResponse {
-	return ProtoClone(m).(*FileAgeDoubtResponse)
+func (m *ExpireAgeReportsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireAgeReportsResponse) CloneVT() *ExpireAgeReportsResponse {
+	return ProtoClone(m).(*ExpireAgeReportsResponse)
 }
 
-func (m *SaidOfAgeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SaidOfAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SaidOfAgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateAgeQueueRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateAgeQueueRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateAgeQueueRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SaidOfAgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SaidOfAgeRequest) CloneVT() *SaidOfAgeRequest { return ProtoClone(m).(*SaidOfAgeRequest) }
+func (m *UpdateAgeQueueRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateAgeQueueRequest) CloneVT() *UpdateAgeQueueRequest {
+	return ProtoClone(m).(*UpdateAgeQueueRequest)
+}
 
-func (m *SaidOfAgeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SaidOfAgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SaidOfAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateAgeQueueResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateAgeQueueResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateAgeQueueResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SaidOfAgeResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *SaidOfAgeResponse) CloneVT() *SaidOfAgeResponse { return ProtoClone(m).(*SaidOfAgeResponse) }
+func (m *UpdateAgeQueueResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateAgeQueueResponse) CloneVT() *UpdateAgeQueueResponse {
+	return ProtoClone(m).(*UpdateAgeQueueResponse)
+}
 
-func (m *UnsayAgeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UnsayAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnsayAgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AgeReportTextRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AgeReportTextRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AgeReportTextRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnsayAgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnsayAgeRequest) CloneVT() *UnsayAgeRequest  { return ProtoClone(m).(*UnsayAgeRequest) }
+func (m *AgeReportTextRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AgeReportTextRequest) CloneVT() *AgeReportTextRequest {
+	return ProtoClone(m).(*AgeReportTextRequest)
+}
 
-func (m *UnsayAgeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnsayAgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnsayAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AgeReportTextResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AgeReportTextResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AgeReportTextResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnsayAgeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnsayAgeResponse) CloneVT() *UnsayAgeResponse { return ProtoClone(m).(*UnsayAgeResponse) }
+func (m *AgeReportTextResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AgeReportTextResponse) CloneVT() *AgeReportTextResponse {
+	return ProtoClone(m).(*AgeReportTextResponse)
+}
 
-func (m *TurnAgeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TurnAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TurnAgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeleteAgeReportTextRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteAgeReportTextRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteAgeReportTextRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TurnAgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TurnAgeRequest) CloneVT() *TurnAgeRequest   { return ProtoClone(m).(*TurnAgeRequest) }
+func (m *DeleteAgeReportTextRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteAgeReportTextRequest) CloneVT() *DeleteAgeReportTextRequest {
+	return ProtoClone(m).(*DeleteAgeReportTextRequest)
+}
 
-func (m *TurnAgeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TurnAgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TurnAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeleteAgeReportTextResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteAgeReportTextResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteAgeReportTextResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TurnAgeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TurnAgeResponse) CloneVT() *TurnAgeResponse  { return ProtoClone(m).(*TurnAgeResponse) }
+func (m *DeleteAgeReportTextResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteAgeReportTextResponse) CloneVT() *DeleteAgeReportTextResponse {
+	return ProtoClone(m).(*DeleteAgeReportTextResponse)
+}
+
+func (m *AdvanceAgeBandRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AdvanceAgeBandRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AdvanceAgeBandRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AdvanceAgeBandRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AdvanceAgeBandRequest) CloneVT() *AdvanceAgeBandRequest {
+	return ProtoClone(m).(*AdvanceAgeBandRequest)
+}
+
+func (m *AdvanceAgeBandResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AdvanceAgeBandResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AdvanceAgeBandResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AdvanceAgeBandResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AdvanceAgeBandResponse) CloneVT() *AdvanceAgeBandResponse {
+	return ProtoClone(m).(*AdvanceAgeBandResponse)
+}
 
 func (m *RefuseDeviceRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *RefuseDeviceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -281,40 +297,40 @@ func (m *DeviceRefusalResponse) CloneVT() *DeviceRefusalResponse {
 	return ProtoClone(m).(*DeviceRefusalResponse)
 }
 
-func (m *RejudgeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RejudgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RejudgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecheckRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RejudgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RejudgeRequest) CloneVT() *RejudgeRequest   { return ProtoClone(m).(*RejudgeRequest) }
+func (m *RecheckRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckRequest) CloneVT() *RecheckRequest   { return ProtoClone(m).(*RecheckRequest) }
 
-func (m *RejudgeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RejudgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RejudgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecheckResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RejudgeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RejudgeResponse) CloneVT() *RejudgeResponse  { return ProtoClone(m).(*RejudgeResponse) }
+func (m *RecheckResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckResponse) CloneVT() *RecheckResponse  { return ProtoClone(m).(*RecheckResponse) }
 
-func (m *ReviewFavouringRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewFavouringRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewFavouringRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecheckPrivilegesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckPrivilegesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckPrivilegesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReviewFavouringRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewFavouringRequest) CloneVT() *ReviewFavouringRequest {
-	return ProtoClone(m).(*ReviewFavouringRequest)
+func (m *RecheckPrivilegesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckPrivilegesRequest) CloneVT() *RecheckPrivilegesRequest {
+	return ProtoClone(m).(*RecheckPrivilegesRequest)
 }
 
-func (m *ReviewFavouringResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewFavouringResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewFavouringResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecheckPrivilegesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckPrivilegesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckPrivilegesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReviewFavouringResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewFavouringResponse) CloneVT() *ReviewFavouringResponse {
-	return ProtoClone(m).(*ReviewFavouringResponse)
+func (m *RecheckPrivilegesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckPrivilegesResponse) CloneVT() *RecheckPrivilegesResponse {
+	return ProtoClone(m).(*RecheckPrivilegesResponse)
 }
 
 func (m *AgeChanged) SizeVT() int                                  { return ProtoSize(m) }
@@ -329,11 +345,11 @@ func (m *Age) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarsha
 func (m *Age) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Age) CloneVT() *Age                                { return ProtoClone(m).(*Age) }
 
-func (m *Poser) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Poser) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Poser) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Poser) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Poser) CloneVT() *Poser                              { return ProtoClone(m).(*Poser) }
+func (m *FalseAgeAdult) SizeVT() int                                  { return ProtoSize(m) }
+func (m *FalseAgeAdult) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *FalseAgeAdult) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *FalseAgeAdult) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *FalseAgeAdult) CloneVT() *FalseAgeAdult                      { return ProtoClone(m).(*FalseAgeAdult) }
 
 func (m *AgeRefusal) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AgeRefusal) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -347,14 +363,14 @@ func (m *AgeReport) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *AgeReport) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AgeReport) CloneVT() *AgeReport                          { return ProtoClone(m).(*AgeReport) }
 
-func (m *AgeDoubt) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AgeDoubt) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AgeDoubt) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AgeDoubt) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AgeDoubt) CloneVT() *AgeDoubt                           { return ProtoClone(m).(*AgeDoubt) }
+func (m *AgeCase) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AgeCase) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AgeCase) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AgeCase) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AgeCase) CloneVT() *AgeCase                            { return ProtoClone(m).(*AgeCase) }
 
-func (m *DoubtedPerson) SizeVT() int                                  { return ProtoSize(m) }
-func (m *DoubtedPerson) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *DoubtedPerson) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *DoubtedPerson) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *DoubtedPerson) CloneVT() *DoubtedPerson                      { return ProtoClone(m).(*DoubtedPerson) }
+func (m *AgeCaseItem) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AgeCaseItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AgeCaseItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AgeCaseItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AgeCaseItem) CloneVT() *AgeCaseItem                        { return ProtoClone(m).(*AgeCaseItem) }

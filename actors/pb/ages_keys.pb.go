@@ -3,21 +3,21 @@
 
 package pb
 
-// PoserKey is the key of a row of Poser.
-type PoserKey struct {
+// FalseAgeAdultKey is the key of a row of FalseAgeAdult.
+type FalseAgeAdultKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (PoserKey) Row() *Poser { return nil }
+func (FalseAgeAdultKey) Row() *FalseAgeAdult { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k PoserKey) AppendTo(b Key) Key {
+func (k FalseAgeAdultKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (PoserKey) TakeFrom(b Key) (k PoserKey, rest Key) {
+func (FalseAgeAdultKey) TakeFrom(b Key) (k FalseAgeAdultKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
@@ -41,21 +41,21 @@ func (AgeReportKey) TakeFrom(b Key) (k AgeReportKey, rest Key) {
 	return k, b
 }
 
-// DoubtedPersonKey is the key of a row of DoubtedPerson.
-type DoubtedPersonKey struct {
+// AgeCaseItemKey is the key of a row of AgeCaseItem.
+type AgeCaseItemKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (DoubtedPersonKey) Row() *DoubtedPerson { return nil }
+func (AgeCaseItemKey) Row() *AgeCaseItem { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k DoubtedPersonKey) AppendTo(b Key) Key {
+func (k AgeCaseItemKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (DoubtedPersonKey) TakeFrom(b Key) (k DoubtedPersonKey, rest Key) {
+func (AgeCaseItemKey) TakeFrom(b Key) (k AgeCaseItemKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }

@@ -21,26 +21,26 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type RemovalPlea_State int32
+type RemovalRequest_State int32
 
 const (
-	RemovalPlea_WAITING    RemovalPlea_State = 0
-	RemovalPlea_REMOVED    RemovalPlea_State = 1 // By a person.
-	RemovalPlea_KEPT       RemovalPlea_State = 2
-	RemovalPlea_LAPSED     RemovalPlea_State = 3 // Nobody has answered, so the item was removed.
-	RemovalPlea_UNANSWERED RemovalPlea_State = 4 // Nobody has answered, and the item stays, because it was not hidden.
+	RemovalRequest_WAITING    RemovalRequest_State = 0
+	RemovalRequest_REMOVED    RemovalRequest_State = 1 // By a person.
+	RemovalRequest_KEPT       RemovalRequest_State = 2
+	RemovalRequest_LAPSED     RemovalRequest_State = 3 // Nobody has answered, so the item was removed.
+	RemovalRequest_UNANSWERED RemovalRequest_State = 4 // Nobody has answered, and the item stays, because it was not hidden.
 )
 
-// Enum value maps for RemovalPlea_State.
+// Enum value maps for RemovalRequest_State.
 var (
-	RemovalPlea_State_name = map[int32]string{
+	RemovalRequest_State_name = map[int32]string{
 		0: "WAITING",
 		1: "REMOVED",
 		2: "KEPT",
 		3: "LAPSED",
 		4: "UNANSWERED",
 	}
-	RemovalPlea_State_value = map[string]int32{
+	RemovalRequest_State_value = map[string]int32{
 		"WAITING":    0,
 		"REMOVED":    1,
 		"KEPT":       2,
@@ -49,50 +49,50 @@ var (
 	}
 )
 
-func (x RemovalPlea_State) Enum() *RemovalPlea_State {
-	p := new(RemovalPlea_State)
+func (x RemovalRequest_State) Enum() *RemovalRequest_State {
+	p := new(RemovalRequest_State)
 	*p = x
 	return p
 }
 
-func (x RemovalPlea_State) String() string {
+func (x RemovalRequest_State) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (RemovalPlea_State) Descriptor() protoreflect.EnumDescriptor {
+func (RemovalRequest_State) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_albums_albums_proto_enumTypes[0].Descriptor()
 }
 
-func (RemovalPlea_State) Type() protoreflect.EnumType {
+func (RemovalRequest_State) Type() protoreflect.EnumType {
 	return &file_actors_feature_albums_albums_proto_enumTypes[0]
 }
 
-func (x RemovalPlea_State) Number() protoreflect.EnumNumber {
+func (x RemovalRequest_State) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use RemovalPlea_State.Descriptor instead.
-func (RemovalPlea_State) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use RemovalRequest_State.Descriptor instead.
+func (RemovalRequest_State) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{34, 0}
 }
 
 // An AlbumView is an album as one reader sees it.
 type AlbumView struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of its post.
-	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
-	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`           // User id of its maker; empty: they were erased.
-	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`          // Unix milliseconds.
-	Shared        bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Other members may add to it.
-	About         uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, if the caller may read that.
-	Items         uint32                 `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`    // Their number: without those that a plea hides, but with others that the caller may not see.
-	Preview       []*AlbumItemView       `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to six items: the cover, then the latest ones.
-	MayAdd        bool                   `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
-	Pleaded       uint32                 `protobuf:"varint,10,opt,name=pleaded,proto3" json:"pleaded,omitempty"`          // The number of items about which the caller can answer a plea.
-	Pleas         []*OwnPlea             `protobuf:"bytes,11,rep,name=pleas,proto3" json:"pleas,omitempty"`               // Of the caller.
-	OnWeb         bool                   `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // It is on the open web whenever its tribe is. Tell those who add to it.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Seq             uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of its post.
+	Title           string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	By              string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`           // User id of its maker; empty: they were erased.
+	At              int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`          // Unix milliseconds.
+	Shared          bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Other members may add to it.
+	About           uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, if the caller may read that.
+	Items           uint32                 `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`    // Their number: without those that a plea hides, but with others that the caller may not see.
+	Preview         []*AlbumItemView       `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to six items: the cover, then the latest ones.
+	MayAdd          bool                   `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
+	PendingRemoval  uint32                 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items about which the caller can answer a plea.
+	RemovalRequests []*OwnRemovalRequest   `protobuf:"bytes,11,rep,name=removal_requests,json=removalRequests,proto3" json:"removal_requests,omitempty"` // Of the caller.
+	OnWeb           bool                   `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                              // It is on the open web whenever its tribe is. Tell those who add to it.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *AlbumView) Reset() {
@@ -188,16 +188,16 @@ func (x *AlbumView) GetMayAdd() bool {
 	return false
 }
 
-func (x *AlbumView) GetPleaded() uint32 {
+func (x *AlbumView) GetPendingRemoval() uint32 {
 	if x != nil {
-		return x.Pleaded
+		return x.PendingRemoval
 	}
 	return 0
 }
 
-func (x *AlbumView) GetPleas() []*OwnPlea {
+func (x *AlbumView) GetRemovalRequests() []*OwnRemovalRequest {
 	if x != nil {
-		return x.Pleas
+		return x.RemovalRequests
 	}
 	return nil
 }
@@ -219,10 +219,10 @@ type AlbumItemView struct {
 	At        int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	MayRemove bool                   `protobuf:"varint,6,opt,name=may_remove,json=mayRemove,proto3" json:"may_remove,omitempty"`
 	// Only for those who can answer a plea: when it lapses, in Unix milliseconds; 0: there is none.
-	PleadedUntil  int64 `protobuf:"varint,7,opt,name=pleaded_until,json=pleadedUntil,proto3" json:"pleaded_until,omitempty"`
-	Hidden        bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // From all others, and it is removed at that time.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RemovalDeadline int64 `protobuf:"varint,7,opt,name=removal_deadline,json=removalDeadline,proto3" json:"removal_deadline,omitempty"`
+	Hidden          bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // From all others, and it is removed at that time.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *AlbumItemView) Reset() {
@@ -297,9 +297,9 @@ func (x *AlbumItemView) GetMayRemove() bool {
 	return false
 }
 
-func (x *AlbumItemView) GetPleadedUntil() int64 {
+func (x *AlbumItemView) GetRemovalDeadline() int64 {
 	if x != nil {
-		return x.PleadedUntil
+		return x.RemovalDeadline
 	}
 	return 0
 }
@@ -311,31 +311,31 @@ func (x *AlbumItemView) GetHidden() bool {
 	return false
 }
 
-// An OwnPlea says what has become of a plea of the caller.
-type OwnPlea struct {
+// An OwnRemovalRequest says what has become of a plea of the caller.
+type OwnRemovalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ItemId        uint64                 `protobuf:"varint,1,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
-	State         RemovalPlea_State      `protobuf:"varint,2,opt,name=state,proto3,enum=kith.v1.RemovalPlea_State" json:"state,omitempty"`
+	State         RemovalRequest_State   `protobuf:"varint,2,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
 	Hidden        bool                   `protobuf:"varint,4,opt,name=hidden,proto3" json:"hidden,omitempty"` // While it waits.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OwnPlea) Reset() {
-	*x = OwnPlea{}
+func (x *OwnRemovalRequest) Reset() {
+	*x = OwnRemovalRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OwnPlea) String() string {
+func (x *OwnRemovalRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OwnPlea) ProtoMessage() {}
+func (*OwnRemovalRequest) ProtoMessage() {}
 
-func (x *OwnPlea) ProtoReflect() protoreflect.Message {
+func (x *OwnRemovalRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -347,33 +347,33 @@ func (x *OwnPlea) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OwnPlea.ProtoReflect.Descriptor instead.
-func (*OwnPlea) Descriptor() ([]byte, []int) {
+// Deprecated: Use OwnRemovalRequest.ProtoReflect.Descriptor instead.
+func (*OwnRemovalRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *OwnPlea) GetItemId() uint64 {
+func (x *OwnRemovalRequest) GetItemId() uint64 {
 	if x != nil {
 		return x.ItemId
 	}
 	return 0
 }
 
-func (x *OwnPlea) GetState() RemovalPlea_State {
+func (x *OwnRemovalRequest) GetState() RemovalRequest_State {
 	if x != nil {
 		return x.State
 	}
-	return RemovalPlea_WAITING
+	return RemovalRequest_WAITING
 }
 
-func (x *OwnPlea) GetAt() int64 {
+func (x *OwnRemovalRequest) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *OwnPlea) GetHidden() bool {
+func (x *OwnRemovalRequest) GetHidden() bool {
 	if x != nil {
 		return x.Hidden
 	}
@@ -858,9 +858,9 @@ type AlbumItemsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`    // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`     // 60 is the default and the maximum.
-	Pleaded        bool                   `protobuf:"varint,5,opt,name=pleaded,proto3" json:"pleaded,omitempty"` // Only those about which the caller can answer a plea.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // 60 is the default and the maximum.
+	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Only those about which the caller can answer a plea.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -923,9 +923,9 @@ func (x *AlbumItemsRequest) GetLimit() uint32 {
 	return 0
 }
 
-func (x *AlbumItemsRequest) GetPleaded() bool {
+func (x *AlbumItemsRequest) GetPendingRemoval() bool {
 	if x != nil {
-		return x.Pleaded
+		return x.PendingRemoval
 	}
 	return false
 }
@@ -1311,7 +1311,7 @@ func (*RemoveAlbumItemResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{18}
 }
 
-type PleadRequest struct {
+type RequestRemovalRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1321,20 +1321,20 @@ type PleadRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *PleadRequest) Reset() {
-	*x = PleadRequest{}
+func (x *RequestRemovalRequest) Reset() {
+	*x = RequestRemovalRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleadRequest) String() string {
+func (x *RequestRemovalRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleadRequest) ProtoMessage() {}
+func (*RequestRemovalRequest) ProtoMessage() {}
 
-func (x *PleadRequest) ProtoReflect() protoreflect.Message {
+func (x *RequestRemovalRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1346,60 +1346,60 @@ func (x *PleadRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleadRequest.ProtoReflect.Descriptor instead.
-func (*PleadRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RequestRemovalRequest.ProtoReflect.Descriptor instead.
+func (*RequestRemovalRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *PleadRequest) GetConversationId() uint64 {
+func (x *RequestRemovalRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *PleadRequest) GetRequestId() string {
+func (x *RequestRemovalRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *PleadRequest) GetSeq() uint64 {
+func (x *RequestRemovalRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *PleadRequest) GetItemId() uint64 {
+func (x *RequestRemovalRequest) GetItemId() uint64 {
 	if x != nil {
 		return x.ItemId
 	}
 	return 0
 }
 
-type PleadResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Plea          *OwnPlea               `protobuf:"bytes,1,opt,name=plea,proto3" json:"plea,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+type RequestRemovalResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	RemovalRequest *OwnRemovalRequest     `protobuf:"bytes,1,opt,name=removal_request,json=removalRequest,proto3" json:"removal_request,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
-func (x *PleadResponse) Reset() {
-	*x = PleadResponse{}
+func (x *RequestRemovalResponse) Reset() {
+	*x = RequestRemovalResponse{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleadResponse) String() string {
+func (x *RequestRemovalResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleadResponse) ProtoMessage() {}
+func (*RequestRemovalResponse) ProtoMessage() {}
 
-func (x *PleadResponse) ProtoReflect() protoreflect.Message {
+func (x *RequestRemovalResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1411,19 +1411,19 @@ func (x *PleadResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleadResponse.ProtoReflect.Descriptor instead.
-func (*PleadResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RequestRemovalResponse.ProtoReflect.Descriptor instead.
+func (*RequestRemovalResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *PleadResponse) GetPlea() *OwnPlea {
+func (x *RequestRemovalResponse) GetRemovalRequest() *OwnRemovalRequest {
 	if x != nil {
-		return x.Plea
+		return x.RemovalRequest
 	}
 	return nil
 }
 
-type KeepAlbumItemRequest struct {
+type DeclineRemovalRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1433,20 +1433,20 @@ type KeepAlbumItemRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *KeepAlbumItemRequest) Reset() {
-	*x = KeepAlbumItemRequest{}
+func (x *DeclineRemovalRequest) Reset() {
+	*x = DeclineRemovalRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepAlbumItemRequest) String() string {
+func (x *DeclineRemovalRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepAlbumItemRequest) ProtoMessage() {}
+func (*DeclineRemovalRequest) ProtoMessage() {}
 
-func (x *KeepAlbumItemRequest) ProtoReflect() protoreflect.Message {
+func (x *DeclineRemovalRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1458,59 +1458,59 @@ func (x *KeepAlbumItemRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepAlbumItemRequest.ProtoReflect.Descriptor instead.
-func (*KeepAlbumItemRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeclineRemovalRequest.ProtoReflect.Descriptor instead.
+func (*DeclineRemovalRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *KeepAlbumItemRequest) GetConversationId() uint64 {
+func (x *DeclineRemovalRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *KeepAlbumItemRequest) GetRequestId() string {
+func (x *DeclineRemovalRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *KeepAlbumItemRequest) GetSeq() uint64 {
+func (x *DeclineRemovalRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *KeepAlbumItemRequest) GetItemId() uint64 {
+func (x *DeclineRemovalRequest) GetItemId() uint64 {
 	if x != nil {
 		return x.ItemId
 	}
 	return 0
 }
 
-type KeepAlbumItemResponse struct {
+type DeclineRemovalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeepAlbumItemResponse) Reset() {
-	*x = KeepAlbumItemResponse{}
+func (x *DeclineRemovalResponse) Reset() {
+	*x = DeclineRemovalResponse{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepAlbumItemResponse) String() string {
+func (x *DeclineRemovalResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepAlbumItemResponse) ProtoMessage() {}
+func (*DeclineRemovalResponse) ProtoMessage() {}
 
-func (x *KeepAlbumItemResponse) ProtoReflect() protoreflect.Message {
+func (x *DeclineRemovalResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1522,32 +1522,32 @@ func (x *KeepAlbumItemResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepAlbumItemResponse.ProtoReflect.Descriptor instead.
-func (*KeepAlbumItemResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeclineRemovalResponse.ProtoReflect.Descriptor instead.
+func (*DeclineRemovalResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{22}
 }
 
-type PleadedRequest struct {
+type NoteRemovalRequestRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *PleadedRequest) Reset() {
-	*x = PleadedRequest{}
+func (x *NoteRemovalRequestRequest) Reset() {
+	*x = NoteRemovalRequestRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleadedRequest) String() string {
+func (x *NoteRemovalRequestRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleadedRequest) ProtoMessage() {}
+func (*NoteRemovalRequestRequest) ProtoMessage() {}
 
-func (x *PleadedRequest) ProtoReflect() protoreflect.Message {
+func (x *NoteRemovalRequestRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1559,38 +1559,38 @@ func (x *PleadedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleadedRequest.ProtoReflect.Descriptor instead.
-func (*PleadedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NoteRemovalRequestRequest.ProtoReflect.Descriptor instead.
+func (*NoteRemovalRequestRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *PleadedRequest) GetConversationId() uint64 {
+func (x *NoteRemovalRequestRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type PleadedResponse struct {
+type NoteRemovalRequestResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PleadedResponse) Reset() {
-	*x = PleadedResponse{}
+func (x *NoteRemovalRequestResponse) Reset() {
+	*x = NoteRemovalRequestResponse{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleadedResponse) String() string {
+func (x *NoteRemovalRequestResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleadedResponse) ProtoMessage() {}
+func (*NoteRemovalRequestResponse) ProtoMessage() {}
 
-func (x *PleadedResponse) ProtoReflect() protoreflect.Message {
+func (x *NoteRemovalRequestResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1602,12 +1602,12 @@ func (x *PleadedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleadedResponse.ProtoReflect.Descriptor instead.
-func (*PleadedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NoteRemovalRequestResponse.ProtoReflect.Descriptor instead.
+func (*NoteRemovalRequestResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{24}
 }
 
-type PleasLapseRequest struct {
+type ExpireRemovalRequestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
@@ -1615,20 +1615,20 @@ type PleasLapseRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PleasLapseRequest) Reset() {
-	*x = PleasLapseRequest{}
+func (x *ExpireRemovalRequestsRequest) Reset() {
+	*x = ExpireRemovalRequestsRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleasLapseRequest) String() string {
+func (x *ExpireRemovalRequestsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleasLapseRequest) ProtoMessage() {}
+func (*ExpireRemovalRequestsRequest) ProtoMessage() {}
 
-func (x *PleasLapseRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireRemovalRequestsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1640,45 +1640,45 @@ func (x *PleasLapseRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleasLapseRequest.ProtoReflect.Descriptor instead.
-func (*PleasLapseRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireRemovalRequestsRequest.ProtoReflect.Descriptor instead.
+func (*ExpireRemovalRequestsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *PleasLapseRequest) GetSeq() uint64 {
+func (x *ExpireRemovalRequestsRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *PleasLapseRequest) GetItemId() uint64 {
+func (x *ExpireRemovalRequestsRequest) GetItemId() uint64 {
 	if x != nil {
 		return x.ItemId
 	}
 	return 0
 }
 
-type PleasLapseResponse struct {
+type ExpireRemovalRequestsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PleasLapseResponse) Reset() {
-	*x = PleasLapseResponse{}
+func (x *ExpireRemovalRequestsResponse) Reset() {
+	*x = ExpireRemovalRequestsResponse{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PleasLapseResponse) String() string {
+func (x *ExpireRemovalRequestsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PleasLapseResponse) ProtoMessage() {}
+func (*ExpireRemovalRequestsResponse) ProtoMessage() {}
 
-func (x *PleasLapseResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireRemovalRequestsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1690,8 +1690,8 @@ func (x *PleasLapseResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PleasLapseResponse.ProtoReflect.Descriptor instead.
-func (*PleasLapseResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireRemovalRequestsResponse.ProtoReflect.Descriptor instead.
+func (*ExpireRemovalRequestsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{26}
 }
 
@@ -2011,17 +2011,17 @@ func (x *AlbumSettings) GetBarred() []uint64 {
 
 // An AlbumEntry is an item of an album. Its ids rise.
 type AlbumEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	By            uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // Member number.
-	Item          *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
-	Caption       string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
-	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                // Unix milliseconds.
-	PleadedAt     int64                  `protobuf:"varint,5,opt,name=pleaded_at,json=pleadedAt,proto3" json:"pleaded_at,omitempty"` // Since when a plea waits; 0: none does.
-	Hidden        bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                        // By a plea.
-	EditedAt      int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`    // Of the caption, in Unix milliseconds; 0: never.
-	Fingerprint   uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`             // A keyed hash of the bytes of its file, which is different in each album.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	By                 uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // Member number.
+	Item               *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
+	Caption            string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
+	At                 int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                                             // Unix milliseconds.
+	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Since when a plea waits; 0: none does.
+	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // By a plea.
+	EditedAt           int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`                                 // Of the caption, in Unix milliseconds; 0: never.
+	Fingerprint        uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`                                          // A keyed hash of the bytes of its file, which is different in each album.
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *AlbumEntry) Reset() {
@@ -2082,9 +2082,9 @@ func (x *AlbumEntry) GetAt() int64 {
 	return 0
 }
 
-func (x *AlbumEntry) GetPleadedAt() int64 {
+func (x *AlbumEntry) GetRemovalRequestedAt() int64 {
 	if x != nil {
-		return x.PleadedAt
+		return x.RemovalRequestedAt
 	}
 	return 0
 }
@@ -2110,10 +2110,10 @@ func (x *AlbumEntry) GetFingerprint() uint64 {
 	return 0
 }
 
-// A RemovalPlea is somebody's wish that an item is removed. Nobody else learns whose it is.
-type RemovalPlea struct {
+// A RemovalRequest is somebody's wish that an item is removed. Nobody else learns whose it is.
+type RemovalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         RemovalPlea_State      `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.RemovalPlea_State" json:"state,omitempty"`
+	State         RemovalRequest_State   `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	Hid           bool                   `protobuf:"varint,3,opt,name=hid,proto3" json:"hid,omitempty"` // It has hidden the item.
 	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2121,20 +2121,20 @@ type RemovalPlea struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RemovalPlea) Reset() {
-	*x = RemovalPlea{}
+func (x *RemovalRequest) Reset() {
+	*x = RemovalRequest{}
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RemovalPlea) String() string {
+func (x *RemovalRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RemovalPlea) ProtoMessage() {}
+func (*RemovalRequest) ProtoMessage() {}
 
-func (x *RemovalPlea) ProtoReflect() protoreflect.Message {
+func (x *RemovalRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_albums_albums_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2146,33 +2146,33 @@ func (x *RemovalPlea) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RemovalPlea.ProtoReflect.Descriptor instead.
-func (*RemovalPlea) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemovalRequest.ProtoReflect.Descriptor instead.
+func (*RemovalRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *RemovalPlea) GetState() RemovalPlea_State {
+func (x *RemovalRequest) GetState() RemovalRequest_State {
 	if x != nil {
 		return x.State
 	}
-	return RemovalPlea_WAITING
+	return RemovalRequest_WAITING
 }
 
-func (x *RemovalPlea) GetAt() int64 {
+func (x *RemovalRequest) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *RemovalPlea) GetHid() bool {
+func (x *RemovalRequest) GetHid() bool {
 	if x != nil {
 		return x.Hid
 	}
 	return false
 }
 
-func (x *RemovalPlea) GetUserId() string {
+func (x *RemovalRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
@@ -2183,7 +2183,7 @@ var File_actors_feature_albums_albums_proto protoreflect.FileDescriptor
 
 const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/albums/albums.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xbb\x02\n" +
+	"\"actors/feature/albums/albums.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe9\x02\n" +
 	"\tAlbumView\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x0e\n" +
@@ -2193,11 +2193,11 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x05about\x18\x06 \x01(\x04R\x05about\x12\x14\n" +
 	"\x05items\x18\a \x01(\rR\x05items\x120\n" +
 	"\apreview\x18\b \x03(\v2\x16.kith.v1.AlbumItemViewR\apreview\x12\x17\n" +
-	"\amay_add\x18\t \x01(\bR\x06mayAdd\x12\x18\n" +
-	"\apleaded\x18\n" +
-	" \x01(\rR\apleaded\x12&\n" +
-	"\x05pleas\x18\v \x03(\v2\x10.kith.v1.OwnPleaR\x05pleas\x12\x15\n" +
-	"\x06on_web\x18\f \x01(\bR\x05onWeb\"\xde\x01\n" +
+	"\amay_add\x18\t \x01(\bR\x06mayAdd\x12'\n" +
+	"\x0fpending_removal\x18\n" +
+	" \x01(\rR\x0ependingRemoval\x12E\n" +
+	"\x10removal_requests\x18\v \x03(\v2\x1a.kith.v1.OwnRemovalRequestR\x0fremovalRequests\x12\x15\n" +
+	"\x06on_web\x18\f \x01(\bR\x05onWeb\"\xe4\x01\n" +
 	"\rAlbumItemView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12'\n" +
 	"\x04item\x18\x02 \x01(\v2\x13.kith.v1.Album.ItemR\x04item\x12\x18\n" +
@@ -2205,12 +2205,12 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x1d\n" +
 	"\n" +
-	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12#\n" +
-	"\rpleaded_until\x18\a \x01(\x03R\fpleadedUntil\x12\x16\n" +
-	"\x06hidden\x18\b \x01(\bR\x06hidden\"|\n" +
-	"\aOwnPlea\x12\x17\n" +
-	"\aitem_id\x18\x01 \x01(\x04R\x06itemId\x120\n" +
-	"\x05state\x18\x02 \x01(\x0e2\x1a.kith.v1.RemovalPlea.StateR\x05state\x12\x0e\n" +
+	"may_remove\x18\x06 \x01(\bR\tmayRemove\x12)\n" +
+	"\x10removal_deadline\x18\a \x01(\x03R\x0fremovalDeadline\x12\x16\n" +
+	"\x06hidden\x18\b \x01(\bR\x06hidden\"\x89\x01\n" +
+	"\x11OwnRemovalRequest\x12\x17\n" +
+	"\aitem_id\x18\x01 \x01(\x04R\x06itemId\x123\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateR\x05state\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06hidden\x18\x04 \x01(\bR\x06hidden\"\xcc\x01\n" +
 	"\x12CreateAlbumRequest\x12'\n" +
@@ -2248,13 +2248,13 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"<\n" +
 	"\x10GetAlbumResponse\x12(\n" +
-	"\x05album\x18\x01 \x01(\v2\x12.kith.v1.AlbumViewR\x05album\"\x96\x01\n" +
+	"\x05album\x18\x01 \x01(\v2\x12.kith.v1.AlbumViewR\x05album\"\xa5\x01\n" +
 	"\x11AlbumItemsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x18\n" +
-	"\apleaded\x18\x05 \x01(\bR\apleaded\"Z\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12'\n" +
+	"\x0fpending_removal\x18\x05 \x01(\bR\x0ependingRemoval\"Z\n" +
 	"\x12AlbumItemsResponse\x12,\n" +
 	"\x05items\x18\x01 \x03(\v2\x16.kith.v1.AlbumItemViewR\x05items\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x98\x01\n" +
@@ -2280,29 +2280,29 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
 	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x19\n" +
-	"\x17RemoveAlbumItemResponse\"\x81\x01\n" +
-	"\fPleadRequest\x12'\n" +
+	"\x17RemoveAlbumItemResponse\"\x8a\x01\n" +
+	"\x15RequestRemovalRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"5\n" +
-	"\rPleadResponse\x12$\n" +
-	"\x04plea\x18\x01 \x01(\v2\x10.kith.v1.OwnPleaR\x04plea\"\x89\x01\n" +
-	"\x14KeepAlbumItemRequest\x12'\n" +
+	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"]\n" +
+	"\x16RequestRemovalResponse\x12C\n" +
+	"\x0fremoval_request\x18\x01 \x01(\v2\x1a.kith.v1.OwnRemovalRequestR\x0eremovalRequest\"\x8a\x01\n" +
+	"\x15DeclineRemovalRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x17\n" +
-	"\x15KeepAlbumItemResponse\"9\n" +
-	"\x0ePleadedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x11\n" +
-	"\x0fPleadedResponse\">\n" +
-	"\x11PleasLapseRequest\x12\x10\n" +
+	"\aitem_id\x18\x04 \x01(\x04R\x06itemId\"\x18\n" +
+	"\x16DeclineRemovalResponse\"D\n" +
+	"\x19NoteRemovalRequestRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x1c\n" +
+	"\x1aNoteRemovalRequestResponse\"I\n" +
+	"\x1cExpireRemovalRequestsRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
-	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\"\x14\n" +
-	"\x12PleasLapseResponse\"W\n" +
+	"\aitem_id\x18\x02 \x01(\x04R\x06itemId\"\x1f\n" +
+	"\x1dExpireRemovalRequestsResponse\"W\n" +
 	"\x12SweepAlbumsRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
@@ -2320,20 +2320,19 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
 	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed\x12\x16\n" +
-	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xf7\x02\n" +
+	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\x8a\x03\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
 	"\x04item\x18\x02 \x01(\v2\x13.kith.v1.Album.ItemR\x04item\x12\x18\n" +
 	"\acaption\x18\x03 \x01(\tR\acaption\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\x12#\n" +
-	"\n" +
-	"pleaded_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\tpleadedAt\x12\x1c\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x126\n" +
+	"\x14removal_requested_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\x12removalRequestedAt\x12\x1c\n" +
 	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xd2\x02\n" +
-	"\vRemovalPlea\x126\n" +
-	"\x05state\x18\x01 \x01(\x0e2\x1a.kith.v1.RemovalPlea.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe5\x02\n" +
+	"\x0eRemovalRequest\x129\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x03hid\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\x03hid\x12\x1d\n" +
 	"\auser_id\x18\x04 \x01(\tB\x04\xb0\xb5\x18\x01R\x06userId\"G\n" +
@@ -2344,8 +2343,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"\x06LAPSED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"UNANSWERED\x10\x04:{\x9a\xb5\x18w\b\xda\x03\x1a>to have a picture of them removed, and to tell them the answer*\x18conversations/<id>/pleas0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x95\n" +
-	"\n" +
+	"UNANSWERED\x10\x04:\x87\x01\x9a\xb5\x18\x82\x01\b\xda\x03\x1a>to have a picture of them removed, and to tell them the answer*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
 	"\x06Albums\x12^\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
@@ -2354,11 +2352,11 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x05Items\x12\x1a.kith.v1.AlbumItemsRequest\x1a\x1b.kith.v1.AlbumItemsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Y\n" +
 	"\x03Add\x12\x1a.kith.v1.AddToAlbumRequest\x1a\x1b.kith.v1.AddToAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
 	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12h\n" +
-	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12S\n" +
-	"\x05Plead\x12\x15.kith.v1.PleadRequest\x1a\x16.kith.v1.PleadResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
-	"\x04Keep\x12\x1d.kith.v1.KeepAlbumItemRequest\x1a\x1e.kith.v1.KeepAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12J\n" +
-	"\aPleaded\x12\x17.kith.v1.PleadedRequest\x1a\x18.kith.v1.PleadedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12N\n" +
-	"\x05Lapse\x12\x1a.kith.v1.PleasLapseRequest\x1a\x1b.kith.v1.PleasLapseResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
+	"\x0eRequestRemoval\x12\x1e.kith.v1.RequestRemovalRequest\x1a\x1f.kith.v1.RequestRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
+	"\x0eDeclineRemoval\x12\x1e.kith.v1.DeclineRemovalRequest\x1a\x1f.kith.v1.DeclineRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
+	"\x12NoteRemovalRequest\x12\".kith.v1.NoteRemovalRequestRequest\x1a#.kith.v1.NoteRemovalRequestResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12t\n" +
+	"\x15ExpireRemovalRequests\x12%.kith.v1.ExpireRemovalRequestsRequest\x1a&.kith.v1.ExpireRemovalRequestsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
 	"\tSweepPage\x12\x1b.kith.v1.SweepAlbumsRequest\x1a\x1c.kith.v1.SweepAlbumsResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12T\n" +
 	"\tClearPage\x12\x1b.kith.v1.ClearAlbumsRequest\x1a\x1c.kith.v1.ClearAlbumsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2377,58 +2375,58 @@ func file_actors_feature_albums_albums_proto_rawDescGZIP() []byte {
 var file_actors_feature_albums_albums_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_albums_albums_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_albums_albums_proto_goTypes = []any{
-	(RemovalPlea_State)(0),           // 0: kith.v1.RemovalPlea.State
-	(*AlbumView)(nil),                // 1: kith.v1.AlbumView
-	(*AlbumItemView)(nil),            // 2: kith.v1.AlbumItemView
-	(*OwnPlea)(nil),                  // 3: kith.v1.OwnPlea
-	(*CreateAlbumRequest)(nil),       // 4: kith.v1.CreateAlbumRequest
-	(*CreateAlbumResponse)(nil),      // 5: kith.v1.CreateAlbumResponse
-	(*ChangeAlbumRequest)(nil),       // 6: kith.v1.ChangeAlbumRequest
-	(*ChangeAlbumResponse)(nil),      // 7: kith.v1.ChangeAlbumResponse
-	(*ListAlbumsRequest)(nil),        // 8: kith.v1.ListAlbumsRequest
-	(*ListAlbumsResponse)(nil),       // 9: kith.v1.ListAlbumsResponse
-	(*GetAlbumRequest)(nil),          // 10: kith.v1.GetAlbumRequest
-	(*GetAlbumResponse)(nil),         // 11: kith.v1.GetAlbumResponse
-	(*AlbumItemsRequest)(nil),        // 12: kith.v1.AlbumItemsRequest
-	(*AlbumItemsResponse)(nil),       // 13: kith.v1.AlbumItemsResponse
-	(*AddToAlbumRequest)(nil),        // 14: kith.v1.AddToAlbumRequest
-	(*AddToAlbumResponse)(nil),       // 15: kith.v1.AddToAlbumResponse
-	(*CaptionAlbumItemRequest)(nil),  // 16: kith.v1.CaptionAlbumItemRequest
-	(*CaptionAlbumItemResponse)(nil), // 17: kith.v1.CaptionAlbumItemResponse
-	(*RemoveAlbumItemRequest)(nil),   // 18: kith.v1.RemoveAlbumItemRequest
-	(*RemoveAlbumItemResponse)(nil),  // 19: kith.v1.RemoveAlbumItemResponse
-	(*PleadRequest)(nil),             // 20: kith.v1.PleadRequest
-	(*PleadResponse)(nil),            // 21: kith.v1.PleadResponse
-	(*KeepAlbumItemRequest)(nil),     // 22: kith.v1.KeepAlbumItemRequest
-	(*KeepAlbumItemResponse)(nil),    // 23: kith.v1.KeepAlbumItemResponse
-	(*PleadedRequest)(nil),           // 24: kith.v1.PleadedRequest
-	(*PleadedResponse)(nil),          // 25: kith.v1.PleadedResponse
-	(*PleasLapseRequest)(nil),        // 26: kith.v1.PleasLapseRequest
-	(*PleasLapseResponse)(nil),       // 27: kith.v1.PleasLapseResponse
-	(*SweepAlbumsRequest)(nil),       // 28: kith.v1.SweepAlbumsRequest
-	(*SweepAlbumsResponse)(nil),      // 29: kith.v1.SweepAlbumsResponse
-	(*ClearAlbumsRequest)(nil),       // 30: kith.v1.ClearAlbumsRequest
-	(*ClearAlbumsResponse)(nil),      // 31: kith.v1.ClearAlbumsResponse
-	(*AlbumChanged)(nil),             // 32: kith.v1.AlbumChanged
-	(*AlbumSettings)(nil),            // 33: kith.v1.AlbumSettings
-	(*AlbumEntry)(nil),               // 34: kith.v1.AlbumEntry
-	(*RemovalPlea)(nil),              // 35: kith.v1.RemovalPlea
-	(*Album_Item)(nil),               // 36: kith.v1.Album.Item
-	(*Readers)(nil),                  // 37: kith.v1.Readers
+	(RemovalRequest_State)(0),             // 0: kith.v1.RemovalRequest.State
+	(*AlbumView)(nil),                     // 1: kith.v1.AlbumView
+	(*AlbumItemView)(nil),                 // 2: kith.v1.AlbumItemView
+	(*OwnRemovalRequest)(nil),             // 3: kith.v1.OwnRemovalRequest
+	(*CreateAlbumRequest)(nil),            // 4: kith.v1.CreateAlbumRequest
+	(*CreateAlbumResponse)(nil),           // 5: kith.v1.CreateAlbumResponse
+	(*ChangeAlbumRequest)(nil),            // 6: kith.v1.ChangeAlbumRequest
+	(*ChangeAlbumResponse)(nil),           // 7: kith.v1.ChangeAlbumResponse
+	(*ListAlbumsRequest)(nil),             // 8: kith.v1.ListAlbumsRequest
+	(*ListAlbumsResponse)(nil),            // 9: kith.v1.ListAlbumsResponse
+	(*GetAlbumRequest)(nil),               // 10: kith.v1.GetAlbumRequest
+	(*GetAlbumResponse)(nil),              // 11: kith.v1.GetAlbumResponse
+	(*AlbumItemsRequest)(nil),             // 12: kith.v1.AlbumItemsRequest
+	(*AlbumItemsResponse)(nil),            // 13: kith.v1.AlbumItemsResponse
+	(*AddToAlbumRequest)(nil),             // 14: kith.v1.AddToAlbumRequest
+	(*AddToAlbumResponse)(nil),            // 15: kith.v1.AddToAlbumResponse
+	(*CaptionAlbumItemRequest)(nil),       // 16: kith.v1.CaptionAlbumItemRequest
+	(*CaptionAlbumItemResponse)(nil),      // 17: kith.v1.CaptionAlbumItemResponse
+	(*RemoveAlbumItemRequest)(nil),        // 18: kith.v1.RemoveAlbumItemRequest
+	(*RemoveAlbumItemResponse)(nil),       // 19: kith.v1.RemoveAlbumItemResponse
+	(*RequestRemovalRequest)(nil),         // 20: kith.v1.RequestRemovalRequest
+	(*RequestRemovalResponse)(nil),        // 21: kith.v1.RequestRemovalResponse
+	(*DeclineRemovalRequest)(nil),         // 22: kith.v1.DeclineRemovalRequest
+	(*DeclineRemovalResponse)(nil),        // 23: kith.v1.DeclineRemovalResponse
+	(*NoteRemovalRequestRequest)(nil),     // 24: kith.v1.NoteRemovalRequestRequest
+	(*NoteRemovalRequestResponse)(nil),    // 25: kith.v1.NoteRemovalRequestResponse
+	(*ExpireRemovalRequestsRequest)(nil),  // 26: kith.v1.ExpireRemovalRequestsRequest
+	(*ExpireRemovalRequestsResponse)(nil), // 27: kith.v1.ExpireRemovalRequestsResponse
+	(*SweepAlbumsRequest)(nil),            // 28: kith.v1.SweepAlbumsRequest
+	(*SweepAlbumsResponse)(nil),           // 29: kith.v1.SweepAlbumsResponse
+	(*ClearAlbumsRequest)(nil),            // 30: kith.v1.ClearAlbumsRequest
+	(*ClearAlbumsResponse)(nil),           // 31: kith.v1.ClearAlbumsResponse
+	(*AlbumChanged)(nil),                  // 32: kith.v1.AlbumChanged
+	(*AlbumSettings)(nil),                 // 33: kith.v1.AlbumSettings
+	(*AlbumEntry)(nil),                    // 34: kith.v1.AlbumEntry
+	(*RemovalRequest)(nil),                // 35: kith.v1.RemovalRequest
+	(*Album_Item)(nil),                    // 36: kith.v1.Album.Item
+	(*Readers)(nil),                       // 37: kith.v1.Readers
 }
 var file_actors_feature_albums_albums_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.AlbumView.preview:type_name -> kith.v1.AlbumItemView
-	3,  // 1: kith.v1.AlbumView.pleas:type_name -> kith.v1.OwnPlea
+	3,  // 1: kith.v1.AlbumView.removal_requests:type_name -> kith.v1.OwnRemovalRequest
 	36, // 2: kith.v1.AlbumItemView.item:type_name -> kith.v1.Album.Item
-	0,  // 3: kith.v1.OwnPlea.state:type_name -> kith.v1.RemovalPlea.State
+	0,  // 3: kith.v1.OwnRemovalRequest.state:type_name -> kith.v1.RemovalRequest.State
 	37, // 4: kith.v1.CreateAlbumRequest.readers:type_name -> kith.v1.Readers
 	1,  // 5: kith.v1.ListAlbumsResponse.albums:type_name -> kith.v1.AlbumView
 	1,  // 6: kith.v1.GetAlbumResponse.album:type_name -> kith.v1.AlbumView
 	2,  // 7: kith.v1.AlbumItemsResponse.items:type_name -> kith.v1.AlbumItemView
 	36, // 8: kith.v1.AddToAlbumRequest.items:type_name -> kith.v1.Album.Item
-	3,  // 9: kith.v1.PleadResponse.plea:type_name -> kith.v1.OwnPlea
+	3,  // 9: kith.v1.RequestRemovalResponse.removal_request:type_name -> kith.v1.OwnRemovalRequest
 	36, // 10: kith.v1.AlbumEntry.item:type_name -> kith.v1.Album.Item
-	0,  // 11: kith.v1.RemovalPlea.state:type_name -> kith.v1.RemovalPlea.State
+	0,  // 11: kith.v1.RemovalRequest.state:type_name -> kith.v1.RemovalRequest.State
 	4,  // 12: kith.v1.Albums.Create:input_type -> kith.v1.CreateAlbumRequest
 	6,  // 13: kith.v1.Albums.Change:input_type -> kith.v1.ChangeAlbumRequest
 	8,  // 14: kith.v1.Albums.List:input_type -> kith.v1.ListAlbumsRequest
@@ -2437,10 +2435,10 @@ var file_actors_feature_albums_albums_proto_depIdxs = []int32{
 	14, // 17: kith.v1.Albums.Add:input_type -> kith.v1.AddToAlbumRequest
 	16, // 18: kith.v1.Albums.Caption:input_type -> kith.v1.CaptionAlbumItemRequest
 	18, // 19: kith.v1.Albums.Remove:input_type -> kith.v1.RemoveAlbumItemRequest
-	20, // 20: kith.v1.Albums.Plead:input_type -> kith.v1.PleadRequest
-	22, // 21: kith.v1.Albums.Keep:input_type -> kith.v1.KeepAlbumItemRequest
-	24, // 22: kith.v1.Albums.Pleaded:input_type -> kith.v1.PleadedRequest
-	26, // 23: kith.v1.Albums.Lapse:input_type -> kith.v1.PleasLapseRequest
+	20, // 20: kith.v1.Albums.RequestRemoval:input_type -> kith.v1.RequestRemovalRequest
+	22, // 21: kith.v1.Albums.DeclineRemoval:input_type -> kith.v1.DeclineRemovalRequest
+	24, // 22: kith.v1.Albums.NoteRemovalRequest:input_type -> kith.v1.NoteRemovalRequestRequest
+	26, // 23: kith.v1.Albums.ExpireRemovalRequests:input_type -> kith.v1.ExpireRemovalRequestsRequest
 	28, // 24: kith.v1.Albums.SweepPage:input_type -> kith.v1.SweepAlbumsRequest
 	30, // 25: kith.v1.Albums.ClearPage:input_type -> kith.v1.ClearAlbumsRequest
 	5,  // 26: kith.v1.Albums.Create:output_type -> kith.v1.CreateAlbumResponse
@@ -2451,10 +2449,10 @@ var file_actors_feature_albums_albums_proto_depIdxs = []int32{
 	15, // 31: kith.v1.Albums.Add:output_type -> kith.v1.AddToAlbumResponse
 	17, // 32: kith.v1.Albums.Caption:output_type -> kith.v1.CaptionAlbumItemResponse
 	19, // 33: kith.v1.Albums.Remove:output_type -> kith.v1.RemoveAlbumItemResponse
-	21, // 34: kith.v1.Albums.Plead:output_type -> kith.v1.PleadResponse
-	23, // 35: kith.v1.Albums.Keep:output_type -> kith.v1.KeepAlbumItemResponse
-	25, // 36: kith.v1.Albums.Pleaded:output_type -> kith.v1.PleadedResponse
-	27, // 37: kith.v1.Albums.Lapse:output_type -> kith.v1.PleasLapseResponse
+	21, // 34: kith.v1.Albums.RequestRemoval:output_type -> kith.v1.RequestRemovalResponse
+	23, // 35: kith.v1.Albums.DeclineRemoval:output_type -> kith.v1.DeclineRemovalResponse
+	25, // 36: kith.v1.Albums.NoteRemovalRequest:output_type -> kith.v1.NoteRemovalRequestResponse
+	27, // 37: kith.v1.Albums.ExpireRemovalRequests:output_type -> kith.v1.ExpireRemovalRequestsResponse
 	29, // 38: kith.v1.Albums.SweepPage:output_type -> kith.v1.SweepAlbumsResponse
 	31, // 39: kith.v1.Albums.ClearPage:output_type -> kith.v1.ClearAlbumsResponse
 	26, // [26:40] is the sub-list for method output_type

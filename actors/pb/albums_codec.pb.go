@@ -15,11 +15,13 @@ func (m *AlbumItemView) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *AlbumItemView) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AlbumItemView) CloneVT() *AlbumItemView                      { return ProtoClone(m).(*AlbumItemView) }
 
-func (m *OwnPlea) SizeVT() int                                  { return ProtoSize(m) }
-func (m *OwnPlea) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *OwnPlea) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *OwnPlea) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *OwnPlea) CloneVT() *OwnPlea                            { return ProtoClone(m).(*OwnPlea) }
+func (m *OwnRemovalRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *OwnRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OwnRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OwnRemovalRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *OwnRemovalRequest) CloneVT() *OwnRemovalRequest { return ProtoClone(m).(*OwnRemovalRequest) }
 
 func (m *CreateAlbumRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CreateAlbumRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -171,70 +173,84 @@ func (m *RemoveAlbumItemResponse) CloneVT() *RemoveAlbumItemResponse {
 	return ProtoClone(m).(*RemoveAlbumItemResponse)
 }
 
-func (m *PleadRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PleadRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PleadRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PleadRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PleadRequest) CloneVT() *PleadRequest                       { return ProtoClone(m).(*PleadRequest) }
-
-func (m *PleadResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PleadResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PleadResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PleadResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PleadResponse) CloneVT() *PleadResponse                      { return ProtoClone(m).(*PleadResponse) }
-
-func (m *KeepAlbumItemRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepAlbumItemRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepAlbumItemRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RequestRemovalRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RequestRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RequestRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KeepAlbumItemRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepAlbumItemRequest) CloneVT() *KeepAlbumItemRequest {
-	return ProtoClone(m).(*KeepAlbumItemRequest)
+func (m *RequestRemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RequestRemovalRequest) CloneVT() *RequestRemovalRequest {
+	return ProtoClone(m).(*RequestRemovalRequest)
 }
 
-func (m *KeepAlbumItemResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepAlbumItemResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepAlbumItemResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RequestRemovalResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RequestRemovalResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RequestRemovalResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KeepAlbumItemResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepAlbumItemResponse) CloneVT() *KeepAlbumItemResponse {
-	return ProtoClone(m).(*KeepAlbumItemResponse)
+func (m *RequestRemovalResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RequestRemovalResponse) CloneVT() *RequestRemovalResponse {
+	return ProtoClone(m).(*RequestRemovalResponse)
 }
 
-func (m *PleadedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PleadedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PleadedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeclineRemovalRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeclineRemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeclineRemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PleadedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PleadedRequest) CloneVT() *PleadedRequest   { return ProtoClone(m).(*PleadedRequest) }
+func (m *DeclineRemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeclineRemovalRequest) CloneVT() *DeclineRemovalRequest {
+	return ProtoClone(m).(*DeclineRemovalRequest)
+}
 
-func (m *PleadedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *PleadedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PleadedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeclineRemovalResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeclineRemovalResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeclineRemovalResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PleadedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PleadedResponse) CloneVT() *PleadedResponse  { return ProtoClone(m).(*PleadedResponse) }
+func (m *DeclineRemovalResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeclineRemovalResponse) CloneVT() *DeclineRemovalResponse {
+	return ProtoClone(m).(*DeclineRemovalResponse)
+}
 
-func (m *PleasLapseRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PleasLapseRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PleasLapseRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NoteRemovalRequestRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NoteRemovalRequestRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NoteRemovalRequestRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PleasLapseRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *PleasLapseRequest) CloneVT() *PleasLapseRequest { return ProtoClone(m).(*PleasLapseRequest) }
+func (m *NoteRemovalRequestRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NoteRemovalRequestRequest) CloneVT() *NoteRemovalRequestRequest {
+	return ProtoClone(m).(*NoteRemovalRequestRequest)
+}
 
-func (m *PleasLapseResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *PleasLapseResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PleasLapseResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NoteRemovalRequestResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NoteRemovalRequestResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NoteRemovalRequestResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PleasLapseResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PleasLapseResponse) CloneVT() *PleasLapseResponse {
-	return ProtoClone(m).(*PleasLapseResponse)
+func (m *NoteRemovalRequestResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NoteRemovalRequestResponse) CloneVT() *NoteRemovalRequestResponse {
+	return ProtoClone(m).(*NoteRemovalRequestResponse)
+}
+
+func (m *ExpireRemovalRequestsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireRemovalRequestsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireRemovalRequestsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireRemovalRequestsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireRemovalRequestsRequest) CloneVT() *ExpireRemovalRequestsRequest {
+	return ProtoClone(m).(*ExpireRemovalRequestsRequest)
+}
+
+func (m *ExpireRemovalRequestsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireRemovalRequestsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireRemovalRequestsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireRemovalRequestsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireRemovalRequestsResponse) CloneVT() *ExpireRemovalRequestsResponse {
+	return ProtoClone(m).(*ExpireRemovalRequestsResponse)
 }
 
 func (m *SweepAlbumsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -295,8 +311,10 @@ func (m *AlbumEntry) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *AlbumEntry) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AlbumEntry) CloneVT() *AlbumEntry                         { return ProtoClone(m).(*AlbumEntry) }
 
-func (m *RemovalPlea) SizeVT() int                                  { return ProtoSize(m) }
-func (m *RemovalPlea) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *RemovalPlea) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *RemovalPlea) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *RemovalPlea) CloneVT() *RemovalPlea                        { return ProtoClone(m).(*RemovalPlea) }
+func (m *RemovalRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RemovalRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemovalRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RemovalRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemovalRequest) CloneVT() *RemovalRequest   { return ProtoClone(m).(*RemovalRequest) }

@@ -48,35 +48,35 @@ func AlbumEntryBySeq(seq uint64) Prefix[AlbumEntryKey] {
 	return Prefix[AlbumEntryKey](Key(nil).U64(seq))
 }
 
-// RemovalPleaKey is the key of a row of RemovalPlea.
-type RemovalPleaKey struct {
+// RemovalRequestKey is the key of a row of RemovalRequest.
+type RemovalRequestKey struct {
 	Seq  uint64
 	Id   uint64
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (RemovalPleaKey) Row() *RemovalPlea { return nil }
+func (RemovalRequestKey) Row() *RemovalRequest { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k RemovalPleaKey) AppendTo(b Key) Key {
+func (k RemovalRequestKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U64(k.Id).U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (RemovalPleaKey) TakeFrom(b Key) (k RemovalPleaKey, rest Key) {
+func (RemovalRequestKey) TakeFrom(b Key) (k RemovalRequestKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Id, b = b.TakeU64()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// RemovalPleaBySeq names the rows whose keys begin so.
-func RemovalPleaBySeq(seq uint64) Prefix[RemovalPleaKey] {
-	return Prefix[RemovalPleaKey](Key(nil).U64(seq))
+// RemovalRequestBySeq names the rows whose keys begin so.
+func RemovalRequestBySeq(seq uint64) Prefix[RemovalRequestKey] {
+	return Prefix[RemovalRequestKey](Key(nil).U64(seq))
 }
 
-// RemovalPleaBySeqId names the rows whose keys begin so.
-func RemovalPleaBySeqId(seq uint64, id uint64) Prefix[RemovalPleaKey] {
-	return Prefix[RemovalPleaKey](Key(nil).U64(seq).U64(id))
+// RemovalRequestBySeqId names the rows whose keys begin so.
+func RemovalRequestBySeqId(seq uint64, id uint64) Prefix[RemovalRequestKey] {
+	return Prefix[RemovalRequestKey](Key(nil).U64(seq).U64(id))
 }

@@ -91,7 +91,7 @@ const (
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS   AnswerReceipt_Field = 7
-	AnswerReceipt_MINORITY          AnswerReceipt_Field = 8 // That the asker is a minor. Only they see this.
+	AnswerReceipt_IS_MINOR          AnswerReceipt_Field = 8 // That the asker is a minor. Only they see this.
 )
 
 // Enum value maps for AnswerReceipt_Field.
@@ -105,7 +105,7 @@ var (
 		5: "TAGS",
 		6: "AREA",
 		7: "RECOMMENDATIONS",
-		8: "MINORITY",
+		8: "IS_MINOR",
 	}
 	AnswerReceipt_Field_value = map[string]int32{
 		"FIELD_UNSPECIFIED": 0,
@@ -116,7 +116,7 @@ var (
 		"TAGS":              5,
 		"AREA":              6,
 		"RECOMMENDATIONS":   7,
-		"MINORITY":          8,
+		"IS_MINOR":          8,
 	}
 )
 
@@ -189,7 +189,7 @@ type ListAssistantsResponse struct {
 	Agreed          bool                   `protobuf:"varint,2,opt,name=agreed,proto3" json:"agreed,omitempty"`                                            // The caller has agreed to the purpose "assistants".
 	QuestionsPerDay uint32                 `protobuf:"varint,3,opt,name=questions_per_day,json=questionsPerDay,proto3" json:"questions_per_day,omitempty"` // For all assistants together. They come back one by one.
 	QuestionsLeft   uint32                 `protobuf:"varint,4,opt,name=questions_left,json=questionsLeft,proto3" json:"questions_left,omitempty"`
-	RecordDays      uint32                 `protobuf:"varint,5,opt,name=record_days,json=recordDays,proto3" json:"record_days,omitempty"` // How long Uses has a question.
+	RecordDays      uint32                 `protobuf:"varint,5,opt,name=record_days,json=recordDays,proto3" json:"record_days,omitempty"` // How long Usage has a question.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -359,27 +359,27 @@ func (x *AssistantItem) GetScopes() []Grant_Scope {
 	return nil
 }
 
-type AnsweringRequest struct {
+type OpenAnswersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *AnsweringRequest) Reset() {
-	*x = AnsweringRequest{}
+func (x *OpenAnswersRequest) Reset() {
+	*x = OpenAnswersRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnsweringRequest) String() string {
+func (x *OpenAnswersRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnsweringRequest) ProtoMessage() {}
+func (*OpenAnswersRequest) ProtoMessage() {}
 
-func (x *AnsweringRequest) ProtoReflect() protoreflect.Message {
+func (x *OpenAnswersRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -391,39 +391,39 @@ func (x *AnsweringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnsweringRequest.ProtoReflect.Descriptor instead.
-func (*AnsweringRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use OpenAnswersRequest.ProtoReflect.Descriptor instead.
+func (*OpenAnswersRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *AnsweringRequest) GetConversationId() uint64 {
+func (x *OpenAnswersRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type AnsweringResponse struct {
+type OpenAnswersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Answers       []*AnsweringItem       `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
+	Answers       []*OpenAnswerItem      `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AnsweringResponse) Reset() {
-	*x = AnsweringResponse{}
+func (x *OpenAnswersResponse) Reset() {
+	*x = OpenAnswersResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnsweringResponse) String() string {
+func (x *OpenAnswersResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnsweringResponse) ProtoMessage() {}
+func (*OpenAnswersResponse) ProtoMessage() {}
 
-func (x *AnsweringResponse) ProtoReflect() protoreflect.Message {
+func (x *OpenAnswersResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -435,19 +435,19 @@ func (x *AnsweringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnsweringResponse.ProtoReflect.Descriptor instead.
-func (*AnsweringResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use OpenAnswersResponse.ProtoReflect.Descriptor instead.
+func (*OpenAnswersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *AnsweringResponse) GetAnswers() []*AnsweringItem {
+func (x *OpenAnswersResponse) GetAnswers() []*OpenAnswerItem {
 	if x != nil {
 		return x.Answers
 	}
 	return nil
 }
 
-type AnsweringItem struct {
+type OpenAnswerItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // Its seq.
 	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id, like `asker`.
@@ -458,20 +458,20 @@ type AnsweringItem struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AnsweringItem) Reset() {
-	*x = AnsweringItem{}
+func (x *OpenAnswerItem) Reset() {
+	*x = OpenAnswerItem{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnsweringItem) String() string {
+func (x *OpenAnswerItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnsweringItem) ProtoMessage() {}
+func (*OpenAnswerItem) ProtoMessage() {}
 
-func (x *AnsweringItem) ProtoReflect() protoreflect.Message {
+func (x *OpenAnswerItem) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -483,40 +483,40 @@ func (x *AnsweringItem) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnsweringItem.ProtoReflect.Descriptor instead.
-func (*AnsweringItem) Descriptor() ([]byte, []int) {
+// Deprecated: Use OpenAnswerItem.ProtoReflect.Descriptor instead.
+func (*OpenAnswerItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *AnsweringItem) GetQuestion() uint64 {
+func (x *OpenAnswerItem) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-func (x *AnsweringItem) GetAssistant() string {
+func (x *OpenAnswerItem) GetAssistant() string {
 	if x != nil {
 		return x.Assistant
 	}
 	return ""
 }
 
-func (x *AnsweringItem) GetAsker() string {
+func (x *OpenAnswerItem) GetAsker() string {
 	if x != nil {
 		return x.Asker
 	}
 	return ""
 }
 
-func (x *AnsweringItem) GetAttempt() uint32 {
+func (x *OpenAnswerItem) GetAttempt() uint32 {
 	if x != nil {
 		return x.Attempt
 	}
 	return 0
 }
 
-func (x *AnsweringItem) GetLength() uint32 {
+func (x *OpenAnswerItem) GetLength() uint32 {
 	if x != nil {
 		return x.Length
 	}
@@ -799,8 +799,8 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 	return 0
 }
 
-// AnswerAwaited says that an assistant will answer a question. It comes again while the answer does not grow.
-type AnswerAwaited struct {
+// AnswerPending says that an assistant will answer a question. It comes again while the answer does not grow.
+type AnswerPending struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // Its seq.
 	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id.
@@ -808,20 +808,20 @@ type AnswerAwaited struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AnswerAwaited) Reset() {
-	*x = AnswerAwaited{}
+func (x *AnswerPending) Reset() {
+	*x = AnswerPending{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnswerAwaited) String() string {
+func (x *AnswerPending) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnswerAwaited) ProtoMessage() {}
+func (*AnswerPending) ProtoMessage() {}
 
-func (x *AnswerAwaited) ProtoReflect() protoreflect.Message {
+func (x *AnswerPending) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -833,28 +833,28 @@ func (x *AnswerAwaited) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnswerAwaited.ProtoReflect.Descriptor instead.
-func (*AnswerAwaited) Descriptor() ([]byte, []int) {
+// Deprecated: Use AnswerPending.ProtoReflect.Descriptor instead.
+func (*AnswerPending) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *AnswerAwaited) GetQuestion() uint64 {
+func (x *AnswerPending) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-func (x *AnswerAwaited) GetAssistant() string {
+func (x *AnswerPending) GetAssistant() string {
 	if x != nil {
 		return x.Assistant
 	}
 	return ""
 }
 
-// AnswerPiece adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
+// AnswerChunk adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
 // model has failed. If the offset is beyond the text that you have, a piece was lost: call Assistants.Text.
-type AnswerPiece struct {
+type AnswerChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
@@ -864,20 +864,20 @@ type AnswerPiece struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AnswerPiece) Reset() {
-	*x = AnswerPiece{}
+func (x *AnswerChunk) Reset() {
+	*x = AnswerChunk{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnswerPiece) String() string {
+func (x *AnswerChunk) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnswerPiece) ProtoMessage() {}
+func (*AnswerChunk) ProtoMessage() {}
 
-func (x *AnswerPiece) ProtoReflect() protoreflect.Message {
+func (x *AnswerChunk) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -889,33 +889,33 @@ func (x *AnswerPiece) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnswerPiece.ProtoReflect.Descriptor instead.
-func (*AnswerPiece) Descriptor() ([]byte, []int) {
+// Deprecated: Use AnswerChunk.ProtoReflect.Descriptor instead.
+func (*AnswerChunk) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *AnswerPiece) GetQuestion() uint64 {
+func (x *AnswerChunk) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-func (x *AnswerPiece) GetAttempt() uint32 {
+func (x *AnswerChunk) GetAttempt() uint32 {
 	if x != nil {
 		return x.Attempt
 	}
 	return 0
 }
 
-func (x *AnswerPiece) GetOffset() uint32 {
+func (x *AnswerChunk) GetOffset() uint32 {
 	if x != nil {
 		return x.Offset
 	}
 	return 0
 }
 
-func (x *AnswerPiece) GetText() string {
+func (x *AnswerChunk) GetText() string {
 	if x != nil {
 		return x.Text
 	}
@@ -1142,7 +1142,7 @@ type AnswerSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Under          uint64                 `protobuf:"varint,3,opt,name=under,proto3" json:"under,omitempty"` // In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post.
+	ParentId       uint64                 `protobuf:"varint,3,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post.
 	Post           uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1192,9 +1192,9 @@ func (x *AnswerSource) GetSeq() uint64 {
 	return 0
 }
 
-func (x *AnswerSource) GetUnder() uint64 {
+func (x *AnswerSource) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
@@ -2020,28 +2020,28 @@ func (x *OpenQuestion) GetServerStartedAt() int64 {
 	return 0
 }
 
-// AskedQuestions counts the user's questions.
-type AskedQuestions struct {
+// QuestionQuota counts the user's questions.
+type QuestionQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AskedQuestions) Reset() {
-	*x = AskedQuestions{}
+func (x *QuestionQuota) Reset() {
+	*x = QuestionQuota{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AskedQuestions) String() string {
+func (x *QuestionQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AskedQuestions) ProtoMessage() {}
+func (*QuestionQuota) ProtoMessage() {}
 
-func (x *AskedQuestions) ProtoReflect() protoreflect.Message {
+func (x *QuestionQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2053,12 +2053,12 @@ func (x *AskedQuestions) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AskedQuestions.ProtoReflect.Descriptor instead.
-func (*AskedQuestions) Descriptor() ([]byte, []int) {
+// Deprecated: Use QuestionQuota.ProtoReflect.Descriptor instead.
+func (*QuestionQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *AskedQuestions) GetCountsUntil() int64 {
+func (x *QuestionQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -2400,7 +2400,7 @@ func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{34}
 }
 
-type ListUsesRequest struct {
+type ListUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -2408,20 +2408,20 @@ type ListUsesRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListUsesRequest) Reset() {
-	*x = ListUsesRequest{}
+func (x *ListUsageRequest) Reset() {
+	*x = ListUsageRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListUsesRequest) String() string {
+func (x *ListUsageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListUsesRequest) ProtoMessage() {}
+func (*ListUsageRequest) ProtoMessage() {}
 
-func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
+func (x *ListUsageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2433,26 +2433,26 @@ func (x *ListUsesRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListUsesRequest.ProtoReflect.Descriptor instead.
-func (*ListUsesRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListUsageRequest.ProtoReflect.Descriptor instead.
+func (*ListUsageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{35}
 }
 
-func (x *ListUsesRequest) GetCursor() string {
+func (x *ListUsageRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *ListUsesRequest) GetLimit() uint32 {
+func (x *ListUsageRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-type AuditUsesRequest struct {
+type AuditUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -2461,20 +2461,20 @@ type AuditUsesRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AuditUsesRequest) Reset() {
-	*x = AuditUsesRequest{}
+func (x *AuditUsageRequest) Reset() {
+	*x = AuditUsageRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AuditUsesRequest) String() string {
+func (x *AuditUsageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AuditUsesRequest) ProtoMessage() {}
+func (*AuditUsageRequest) ProtoMessage() {}
 
-func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
+func (x *AuditUsageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2486,33 +2486,33 @@ func (x *AuditUsesRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AuditUsesRequest.ProtoReflect.Descriptor instead.
-func (*AuditUsesRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AuditUsageRequest.ProtoReflect.Descriptor instead.
+func (*AuditUsageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{36}
 }
 
-func (x *AuditUsesRequest) GetUserId() string {
+func (x *AuditUsageRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *AuditUsesRequest) GetCursor() string {
+func (x *AuditUsageRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *AuditUsesRequest) GetLimit() uint32 {
+func (x *AuditUsageRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-type ListUsesResponse struct {
+type ListUsageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Uses          []*UseItem             `protobuf:"bytes,1,rep,name=uses,proto3" json:"uses,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: there is no more.
@@ -2520,20 +2520,20 @@ type ListUsesResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListUsesResponse) Reset() {
-	*x = ListUsesResponse{}
+func (x *ListUsageResponse) Reset() {
+	*x = ListUsageResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListUsesResponse) String() string {
+func (x *ListUsageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListUsesResponse) ProtoMessage() {}
+func (*ListUsageResponse) ProtoMessage() {}
 
-func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
+func (x *ListUsageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2545,19 +2545,19 @@ func (x *ListUsesResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListUsesResponse.ProtoReflect.Descriptor instead.
-func (*ListUsesResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListUsageResponse.ProtoReflect.Descriptor instead.
+func (*ListUsageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{37}
 }
 
-func (x *ListUsesResponse) GetUses() []*UseItem {
+func (x *ListUsageResponse) GetUses() []*UseItem {
 	if x != nil {
 		return x.Uses
 	}
 	return nil
 }
 
-func (x *ListUsesResponse) GetCursor() string {
+func (x *ListUsageResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -2703,7 +2703,7 @@ func (x *AdmitQuestionRequest) GetServerStartedAt() int64 {
 type AdmitQuestionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refusal       Generated_Ending       `protobuf:"varint,1,opt,name=refusal,proto3,enum=kith.v1.Generated_Ending" json:"refusal,omitempty"` // Unspecified: they may ask.
-	Use           uint64                 `protobuf:"varint,2,opt,name=use,proto3" json:"use,omitempty"`                                       // For Settle.
+	Use           uint64                 `protobuf:"varint,2,opt,name=use,proto3" json:"use,omitempty"`                                       // For RecordOutcome.
 	Strict        bool                   `protobuf:"varint,3,opt,name=strict,proto3" json:"strict,omitempty"`                                 // They are a minor.
 	Grants        []*Grant               `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2768,7 +2768,7 @@ func (x *AdmitQuestionResponse) GetGrants() []*Grant {
 	return nil
 }
 
-type SettleQuestionRequest struct {
+type RecordOutcomeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"`
 	Outcome       *AssistantUse          `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // Its fields from `fields` on.
@@ -2777,20 +2777,20 @@ type SettleQuestionRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleQuestionRequest) Reset() {
-	*x = SettleQuestionRequest{}
+func (x *RecordOutcomeRequest) Reset() {
+	*x = RecordOutcomeRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleQuestionRequest) String() string {
+func (x *RecordOutcomeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleQuestionRequest) ProtoMessage() {}
+func (*RecordOutcomeRequest) ProtoMessage() {}
 
-func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
+func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2802,52 +2802,52 @@ func (x *SettleQuestionRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleQuestionRequest.ProtoReflect.Descriptor instead.
-func (*SettleQuestionRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordOutcomeRequest.ProtoReflect.Descriptor instead.
+func (*RecordOutcomeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{41}
 }
 
-func (x *SettleQuestionRequest) GetUse() uint64 {
+func (x *RecordOutcomeRequest) GetUse() uint64 {
 	if x != nil {
 		return x.Use
 	}
 	return 0
 }
 
-func (x *SettleQuestionRequest) GetOutcome() *AssistantUse {
+func (x *RecordOutcomeRequest) GetOutcome() *AssistantUse {
 	if x != nil {
 		return x.Outcome
 	}
 	return nil
 }
 
-func (x *SettleQuestionRequest) GetTexts() *UseTexts {
+func (x *RecordOutcomeRequest) GetTexts() *UseTexts {
 	if x != nil {
 		return x.Texts
 	}
 	return nil
 }
 
-type SettleQuestionResponse struct {
+type RecordOutcomeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleQuestionResponse) Reset() {
-	*x = SettleQuestionResponse{}
+func (x *RecordOutcomeResponse) Reset() {
+	*x = RecordOutcomeResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleQuestionResponse) String() string {
+func (x *RecordOutcomeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleQuestionResponse) ProtoMessage() {}
+func (*RecordOutcomeResponse) ProtoMessage() {}
 
-func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
+func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2859,32 +2859,32 @@ func (x *SettleQuestionResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleQuestionResponse.ProtoReflect.Descriptor instead.
-func (*SettleQuestionResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordOutcomeResponse.ProtoReflect.Descriptor instead.
+func (*RecordOutcomeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{42}
 }
 
-type StillAskedRequest struct {
+type IsQuestionOpenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StillAskedRequest) Reset() {
-	*x = StillAskedRequest{}
+func (x *IsQuestionOpenRequest) Reset() {
+	*x = IsQuestionOpenRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StillAskedRequest) String() string {
+func (x *IsQuestionOpenRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StillAskedRequest) ProtoMessage() {}
+func (*IsQuestionOpenRequest) ProtoMessage() {}
 
-func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
+func (x *IsQuestionOpenRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2896,39 +2896,39 @@ func (x *StillAskedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StillAskedRequest.ProtoReflect.Descriptor instead.
-func (*StillAskedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsQuestionOpenRequest.ProtoReflect.Descriptor instead.
+func (*IsQuestionOpenRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{43}
 }
 
-func (x *StillAskedRequest) GetUse() uint64 {
+func (x *IsQuestionOpenRequest) GetUse() uint64 {
 	if x != nil {
 		return x.Use
 	}
 	return 0
 }
 
-type StillAskedResponse struct {
+type IsQuestionOpenResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StillAskedResponse) Reset() {
-	*x = StillAskedResponse{}
+func (x *IsQuestionOpenResponse) Reset() {
+	*x = IsQuestionOpenResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StillAskedResponse) String() string {
+func (x *IsQuestionOpenResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StillAskedResponse) ProtoMessage() {}
+func (*IsQuestionOpenResponse) ProtoMessage() {}
 
-func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
+func (x *IsQuestionOpenResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2940,12 +2940,12 @@ func (x *StillAskedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StillAskedResponse.ProtoReflect.Descriptor instead.
-func (*StillAskedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsQuestionOpenResponse.ProtoReflect.Descriptor instead.
+func (*IsQuestionOpenResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{44}
 }
 
-func (x *StillAskedResponse) GetYes() bool {
+func (x *IsQuestionOpenResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
@@ -2961,7 +2961,7 @@ type ReadPassagesRequest struct {
 	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // At most so much text, the latest first; 0: 32 KiB. The most is 512 KiB.
 	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // Only what all members may read.
 	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // Ids of those of the question. An earlier answer that rests on another one is left out.
-	Most           uint32                 `protobuf:"varint,8,opt,name=most,proto3" json:"most,omitempty"`                   // At most so many messages; 0: 300. The most is 500.
+	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                     // At most so many messages; 0: 300. The most is 500.
 	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`           // The comments of the range, instead of the posts.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3046,9 +3046,9 @@ func (x *ReadPassagesRequest) GetGrants() []uint64 {
 	return nil
 }
 
-func (x *ReadPassagesRequest) GetMost() uint32 {
+func (x *ReadPassagesRequest) GetMax() uint32 {
 	if x != nil {
-		return x.Most
+		return x.Max
 	}
 	return 0
 }
@@ -3067,7 +3067,7 @@ type ReadPassagesResponse struct {
 	LeftOut       uint32                 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
 	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"` // These are the posts of a range, and there may be comments.
-	Effort        uint32                 `protobuf:"varint,6,opt,name=effort,proto3" json:"effort,omitempty"`       // Only in a thread: the comments that were looked at, and the people who were asked.
+	Cost          uint32                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`           // Only in a thread: the comments that were looked at, and the people who were asked.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3137,9 +3137,9 @@ func (x *ReadPassagesResponse) GetDiscussed() bool {
 	return false
 }
 
-func (x *ReadPassagesResponse) GetEffort() uint32 {
+func (x *ReadPassagesResponse) GetCost() uint32 {
 	if x != nil {
-		return x.Effort
+		return x.Cost
 	}
 	return 0
 }
@@ -3265,7 +3265,7 @@ type PassageDate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds, like the next.
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
-	CalledOff     bool                   `protobuf:"varint,3,opt,name=called_off,json=calledOff,proto3" json:"called_off,omitempty"`
+	Cancelled     bool                   `protobuf:"varint,3,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3314,9 +3314,9 @@ func (x *PassageDate) GetEndsAt() int64 {
 	return 0
 }
 
-func (x *PassageDate) GetCalledOff() bool {
+func (x *PassageDate) GetCancelled() bool {
 	if x != nil {
-		return x.CalledOff
+		return x.Cancelled
 	}
 	return false
 }
@@ -3425,7 +3425,7 @@ func (x *AllowsShowingResponse) GetFirstName() string {
 	return ""
 }
 
-type TalkRequest struct {
+type AssistantHistoryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
@@ -3433,20 +3433,20 @@ type TalkRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TalkRequest) Reset() {
-	*x = TalkRequest{}
+func (x *AssistantHistoryRequest) Reset() {
+	*x = AssistantHistoryRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TalkRequest) String() string {
+func (x *AssistantHistoryRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TalkRequest) ProtoMessage() {}
+func (*AssistantHistoryRequest) ProtoMessage() {}
 
-func (x *TalkRequest) ProtoReflect() protoreflect.Message {
+func (x *AssistantHistoryRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3458,52 +3458,52 @@ func (x *TalkRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TalkRequest.ProtoReflect.Descriptor instead.
-func (*TalkRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AssistantHistoryRequest.ProtoReflect.Descriptor instead.
+func (*AssistantHistoryRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{51}
 }
 
-func (x *TalkRequest) GetConversationId() uint64 {
+func (x *AssistantHistoryRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *TalkRequest) GetQuestion() uint64 {
+func (x *AssistantHistoryRequest) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-type TalkResponse struct {
+type AssistantHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	ReplyTo       uint64                 `protobuf:"varint,2,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"` // Only in a group.
-	Turns         []*TalkTurn            `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Only in a direct conversation; the oldest first.
+	Turns         []*HistoryTurn         `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Only in a direct conversation; the oldest first.
 	Forwarded     []string               `protobuf:"bytes,4,rep,name=forwarded,proto3" json:"forwarded,omitempty"`             // Texts that were forwarded to the assistant since the last question.
-	Fleeting      bool                   `protobuf:"varint,5,opt,name=fleeting,proto3" json:"fleeting,omitempty"`              // The question deletes itself or is protected, so the record keeps no text of it.
+	Ephemeral     bool                   `protobuf:"varint,5,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`            // The question deletes itself or is protected, so the record keeps no text of it.
 	Caption       bool                   `protobuf:"varint,6,opt,name=caption,proto3" json:"caption,omitempty"`                // The question is the caption of something that the model is not shown.
 	Authors       []*QuotedAuthor        `protobuf:"bytes,7,rep,name=authors,proto3" json:"authors,omitempty"`                 // Of the forwarded texts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TalkResponse) Reset() {
-	*x = TalkResponse{}
+func (x *AssistantHistoryResponse) Reset() {
+	*x = AssistantHistoryResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TalkResponse) String() string {
+func (x *AssistantHistoryResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TalkResponse) ProtoMessage() {}
+func (*AssistantHistoryResponse) ProtoMessage() {}
 
-func (x *TalkResponse) ProtoReflect() protoreflect.Message {
+func (x *AssistantHistoryResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3515,61 +3515,61 @@ func (x *TalkResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TalkResponse.ProtoReflect.Descriptor instead.
-func (*TalkResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AssistantHistoryResponse.ProtoReflect.Descriptor instead.
+func (*AssistantHistoryResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{52}
 }
 
-func (x *TalkResponse) GetQuestion() string {
+func (x *AssistantHistoryResponse) GetQuestion() string {
 	if x != nil {
 		return x.Question
 	}
 	return ""
 }
 
-func (x *TalkResponse) GetReplyTo() uint64 {
+func (x *AssistantHistoryResponse) GetReplyTo() uint64 {
 	if x != nil {
 		return x.ReplyTo
 	}
 	return 0
 }
 
-func (x *TalkResponse) GetTurns() []*TalkTurn {
+func (x *AssistantHistoryResponse) GetTurns() []*HistoryTurn {
 	if x != nil {
 		return x.Turns
 	}
 	return nil
 }
 
-func (x *TalkResponse) GetForwarded() []string {
+func (x *AssistantHistoryResponse) GetForwarded() []string {
 	if x != nil {
 		return x.Forwarded
 	}
 	return nil
 }
 
-func (x *TalkResponse) GetFleeting() bool {
+func (x *AssistantHistoryResponse) GetEphemeral() bool {
 	if x != nil {
-		return x.Fleeting
+		return x.Ephemeral
 	}
 	return false
 }
 
-func (x *TalkResponse) GetCaption() bool {
+func (x *AssistantHistoryResponse) GetCaption() bool {
 	if x != nil {
 		return x.Caption
 	}
 	return false
 }
 
-func (x *TalkResponse) GetAuthors() []*QuotedAuthor {
+func (x *AssistantHistoryResponse) GetAuthors() []*QuotedAuthor {
 	if x != nil {
 		return x.Authors
 	}
 	return nil
 }
 
-type TalkTurn struct {
+type HistoryTurn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
@@ -3580,20 +3580,20 @@ type TalkTurn struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TalkTurn) Reset() {
-	*x = TalkTurn{}
+func (x *HistoryTurn) Reset() {
+	*x = HistoryTurn{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TalkTurn) String() string {
+func (x *HistoryTurn) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TalkTurn) ProtoMessage() {}
+func (*HistoryTurn) ProtoMessage() {}
 
-func (x *TalkTurn) ProtoReflect() protoreflect.Message {
+func (x *HistoryTurn) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3605,40 +3605,40 @@ func (x *TalkTurn) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TalkTurn.ProtoReflect.Descriptor instead.
-func (*TalkTurn) Descriptor() ([]byte, []int) {
+// Deprecated: Use HistoryTurn.ProtoReflect.Descriptor instead.
+func (*HistoryTurn) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{53}
 }
 
-func (x *TalkTurn) GetQuestion() string {
+func (x *HistoryTurn) GetQuestion() string {
 	if x != nil {
 		return x.Question
 	}
 	return ""
 }
 
-func (x *TalkTurn) GetAnswer() string {
+func (x *HistoryTurn) GetAnswer() string {
 	if x != nil {
 		return x.Answer
 	}
 	return ""
 }
 
-func (x *TalkTurn) GetGrants() []uint64 {
+func (x *HistoryTurn) GetGrants() []uint64 {
 	if x != nil {
 		return x.Grants
 	}
 	return nil
 }
 
-func (x *TalkTurn) GetForwarded() bool {
+func (x *HistoryTurn) GetForwarded() bool {
 	if x != nil {
 		return x.Forwarded
 	}
 	return false
 }
 
-func (x *TalkTurn) GetAuthors() []*QuotedAuthor {
+func (x *HistoryTurn) GetAuthors() []*QuotedAuthor {
 	if x != nil {
 		return x.Authors
 	}
@@ -4101,27 +4101,27 @@ func (x *WriteAnswerResponse) GetOver() bool {
 	return false
 }
 
-type CutAnswerRequest struct {
+type AbortAnswerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CutAnswerRequest) Reset() {
-	*x = CutAnswerRequest{}
+func (x *AbortAnswerRequest) Reset() {
+	*x = AbortAnswerRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CutAnswerRequest) String() string {
+func (x *AbortAnswerRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CutAnswerRequest) ProtoMessage() {}
+func (*AbortAnswerRequest) ProtoMessage() {}
 
-func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
+func (x *AbortAnswerRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4133,38 +4133,38 @@ func (x *CutAnswerRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CutAnswerRequest.ProtoReflect.Descriptor instead.
-func (*CutAnswerRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AbortAnswerRequest.ProtoReflect.Descriptor instead.
+func (*AbortAnswerRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{62}
 }
 
-func (x *CutAnswerRequest) GetQuestion() uint64 {
+func (x *AbortAnswerRequest) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-type CutAnswerResponse struct {
+type AbortAnswerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CutAnswerResponse) Reset() {
-	*x = CutAnswerResponse{}
+func (x *AbortAnswerResponse) Reset() {
+	*x = AbortAnswerResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CutAnswerResponse) String() string {
+func (x *AbortAnswerResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CutAnswerResponse) ProtoMessage() {}
+func (*AbortAnswerResponse) ProtoMessage() {}
 
-func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
+func (x *AbortAnswerResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4176,8 +4176,8 @@ func (x *CutAnswerResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CutAnswerResponse.ProtoReflect.Descriptor instead.
-func (*CutAnswerResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AbortAnswerResponse.ProtoReflect.Descriptor instead.
+func (*AbortAnswerResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{63}
 }
 
@@ -4269,27 +4269,27 @@ func (*ForgetAnswersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{65}
 }
 
-type NudgeAnswerRequest struct {
+type RetryStalledRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NudgeAnswerRequest) Reset() {
-	*x = NudgeAnswerRequest{}
+func (x *RetryStalledRequest) Reset() {
+	*x = RetryStalledRequest{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NudgeAnswerRequest) String() string {
+func (x *RetryStalledRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NudgeAnswerRequest) ProtoMessage() {}
+func (*RetryStalledRequest) ProtoMessage() {}
 
-func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
+func (x *RetryStalledRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4301,38 +4301,38 @@ func (x *NudgeAnswerRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NudgeAnswerRequest.ProtoReflect.Descriptor instead.
-func (*NudgeAnswerRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetryStalledRequest.ProtoReflect.Descriptor instead.
+func (*RetryStalledRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{66}
 }
 
-func (x *NudgeAnswerRequest) GetQuestion() uint64 {
+func (x *RetryStalledRequest) GetQuestion() uint64 {
 	if x != nil {
 		return x.Question
 	}
 	return 0
 }
 
-type NudgeAnswerResponse struct {
+type RetryStalledResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NudgeAnswerResponse) Reset() {
-	*x = NudgeAnswerResponse{}
+func (x *RetryStalledResponse) Reset() {
+	*x = RetryStalledResponse{}
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NudgeAnswerResponse) String() string {
+func (x *RetryStalledResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NudgeAnswerResponse) ProtoMessage() {}
+func (*RetryStalledResponse) ProtoMessage() {}
 
-func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
+func (x *RetryStalledResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_assistants_assistants_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4344,8 +4344,8 @@ func (x *NudgeAnswerResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NudgeAnswerResponse.ProtoReflect.Descriptor instead.
-func (*NudgeAnswerResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetryStalledResponse.ProtoReflect.Descriptor instead.
+func (*RetryStalledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{67}
 }
 
@@ -4372,12 +4372,12 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bprovider\x18\x05 \x01(\tR\bprovider\x12\x18\n" +
 	"\aprivacy\x18\x06 \x01(\tR\aprivacy\x12\x14\n" +
 	"\x05local\x18\a \x01(\bR\x05local\x12,\n" +
-	"\x06scopes\x18\b \x03(\x0e2\x14.kith.v1.Grant.ScopeR\x06scopes\";\n" +
-	"\x10AnsweringRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"E\n" +
-	"\x11AnsweringResponse\x120\n" +
-	"\aanswers\x18\x01 \x03(\v2\x16.kith.v1.AnsweringItemR\aanswers\"\x91\x01\n" +
-	"\rAnsweringItem\x12\x1a\n" +
+	"\x06scopes\x18\b \x03(\x0e2\x14.kith.v1.Grant.ScopeR\x06scopes\"=\n" +
+	"\x12OpenAnswersRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"H\n" +
+	"\x13OpenAnswersResponse\x121\n" +
+	"\aanswers\x18\x01 \x03(\v2\x17.kith.v1.OpenAnswerItemR\aanswers\"\x92\x01\n" +
+	"\x0eOpenAnswerItem\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
 	"\x05asker\x18\x03 \x01(\tR\x05asker\x12\x18\n" +
@@ -4400,10 +4400,10 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\"&\n" +
 	"\x12StopAnswerResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"V\n" +
-	"\rAnswerAwaited\x12\x1a\n" +
+	"\rAnswerPending\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant:\v\x92\xb5\x18\a\b\xe0\x05\x10\x02\x18\x01\"|\n" +
-	"\vAnswerPiece\x12\x1a\n" +
+	"\vAnswerChunk\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x12\n" +
@@ -4431,11 +4431,11 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bMESSAGES\x10\x02\x12\b\n" +
 	"\x04TAGS\x10\x03\x12\b\n" +
 	"\x04AREA\x10\x04\x12\x13\n" +
-	"\x0fRECOMMENDATIONS\x10\x05:W\x9a\xb5\x18S\b\xe8\x03\x1a+to know what an assistant may read for them*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"s\n" +
+	"\x0fRECOMMENDATIONS\x10\x05:W\x9a\xb5\x18S\b\xe8\x03\x1a+to know what an assistant may read for them*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"z\n" +
 	"\fAnswerSource\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05under\x18\x03 \x01(\x04R\x05under\x12\x12\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
+	"\tparent_id\x18\x03 \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\x04 \x01(\x04R\x04post\"\xb6\x02\n" +
 	"\fGrantRequest\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12*\n" +
@@ -4481,7 +4481,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bMINORITY\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
+	"\bIS_MINOR\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
@@ -4509,9 +4509,9 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06grants\x18\x03 \x03(\v2\x0e.kith.v1.GrantR\x06grants\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x1c\n" +
 	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\x12*\n" +
-	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:W\x9a\xb5\x18S\b\xec\x03\x1a-to end an answer when its grant is taken back*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"u\n" +
-	"\x0eAskedQuestions\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:@\x9a\xb5\x18<\b\xed\x03\x1a\x1fto limit the questions of a day*\x10assistants/count0\x01@\x01X\x01\"\x8a\x04\n" +
+	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:W\x9a\xb5\x18S\b\xec\x03\x1a-to end an answer when its grant is taken back*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"t\n" +
+	"\rQuestionQuota\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:@\x9a\xb5\x18<\b\xed\x03\x1a\x1fto limit the questions of a day*\x10assistants/count0\x01@\x01X\x01\"\x89\x04\n" +
 	"\fAssistantUse\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
@@ -4525,26 +4525,26 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\averdict\x18\n" +
 	" \x01(\tR\averdict\x12#\n" +
 	"\rprompt_tokens\x18\v \x01(\rR\fpromptTokens\x12#\n" +
-	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:r\x9a\xb5\x18n\b\xee\x03\x1a7to find out afterwards whether an assistant was misused*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x15assistant_record_life\"\xa6\x01\n" +
+	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:q\x9a\xb5\x18m\b\xee\x03\x1a7to find out afterwards whether an assistant was misused*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\xa5\x01\n" +
 	"\bUseTexts\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer:f\x9a\xb5\x18b\b\xef\x03\x1a*to improve assistants, if they have agreed*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x15assistant_record_life\"\x9b\x01\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer:e\x9a\xb5\x18a\b\xef\x03\x1a*to improve assistants, if they have agreed*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\x9a\x01\n" +
 	"\fKeptQuestion\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:i\x9a\xb5\x18e\b\xa0\x04\x1a;to delete the texts of a question together with its message0\x01@\x01J\x02\x04\x01X\x01b\x15assistant_record_lifer\x02at\"n\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:h\x9a\xb5\x18d\b\xa0\x04\x1a;to delete the texts of a question together with its message0\x01@\x01J\x02\x04\x01X\x01b\x14assistant_record_ttlr\x02at\"n\n" +
 	"\x15ForgetUseTextsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\"\x18\n" +
-	"\x16ForgetUseTextsResponse\"?\n" +
-	"\x0fListUsesRequest\x12\x16\n" +
+	"\x16ForgetUseTextsResponse\"@\n" +
+	"\x10ListUsageRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"Y\n" +
-	"\x10AuditUsesRequest\x12\x17\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"Z\n" +
+	"\x11AuditUsageRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"P\n" +
-	"\x10ListUsesResponse\x12$\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"Q\n" +
+	"\x11ListUsageResponse\x12$\n" +
 	"\x04uses\x18\x01 \x03(\v2\x10.kith.v1.UseItemR\x04uses\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"[\n" +
 	"\aUseItem\x12'\n" +
@@ -4562,16 +4562,16 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\arefusal\x18\x01 \x01(\x0e2\x19.kith.v1.Generated.EndingR\arefusal\x12\x10\n" +
 	"\x03use\x18\x02 \x01(\x04R\x03use\x12\x16\n" +
 	"\x06strict\x18\x03 \x01(\bR\x06strict\x12&\n" +
-	"\x06grants\x18\x04 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\x83\x01\n" +
-	"\x15SettleQuestionRequest\x12\x10\n" +
+	"\x06grants\x18\x04 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\x82\x01\n" +
+	"\x14RecordOutcomeRequest\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\x12/\n" +
 	"\aoutcome\x18\x02 \x01(\v2\x15.kith.v1.AssistantUseR\aoutcome\x12'\n" +
-	"\x05texts\x18\x03 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\x18\n" +
-	"\x16SettleQuestionResponse\"%\n" +
-	"\x11StillAskedRequest\x12\x10\n" +
-	"\x03use\x18\x01 \x01(\x04R\x03use\"&\n" +
-	"\x12StillAskedResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xf7\x01\n" +
+	"\x05texts\x18\x03 \x01(\v2\x11.kith.v1.UseTextsR\x05texts\"\x17\n" +
+	"\x15RecordOutcomeResponse\")\n" +
+	"\x15IsQuestionOpenRequest\x12\x10\n" +
+	"\x03use\x18\x01 \x01(\x04R\x03use\"*\n" +
+	"\x16IsQuestionOpenResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xf5\x01\n" +
 	"\x13ReadPassagesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x16\n" +
@@ -4579,16 +4579,16 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\rR\x05bytes\x12\x17\n" +
 	"\afor_all\x18\x06 \x01(\bR\x06forAll\x12\x16\n" +
-	"\x06grants\x18\a \x03(\x04R\x06grants\x12\x12\n" +
-	"\x04most\x18\b \x01(\rR\x04most\x12\x1a\n" +
-	"\bcomments\x18\t \x01(\bR\bcomments\"\xc3\x01\n" +
+	"\x06grants\x18\a \x03(\x04R\x06grants\x12\x10\n" +
+	"\x03max\x18\b \x01(\rR\x03max\x12\x1a\n" +
+	"\bcomments\x18\t \x01(\bR\bcomments\"\xbf\x01\n" +
 	"\x14ReadPassagesResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\bpassages\x18\x02 \x03(\v2\x10.kith.v1.PassageR\bpassages\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\rR\aleftOut\x12\x18\n" +
 	"\apartial\x18\x04 \x01(\bR\apartial\x12\x1c\n" +
-	"\tdiscussed\x18\x05 \x01(\bR\tdiscussed\x12\x16\n" +
-	"\x06effort\x18\x06 \x01(\rR\x06effort\"\x82\x02\n" +
+	"\tdiscussed\x18\x05 \x01(\bR\tdiscussed\x12\x12\n" +
+	"\x04cost\x18\x06 \x01(\rR\x04cost\"\x82\x02\n" +
 	"\aPassage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
@@ -4600,12 +4600,11 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x05dates\x18\b \x03(\v2\x14.kith.v1.PassageDateR\x05dates\x12\x12\n" +
 	"\x04zone\x18\t \x01(\tR\x04zone\x12/\n" +
 	"\aauthors\x18\n" +
-	" \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"b\n" +
+	" \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"a\n" +
 	"\vPassageDate\x12\x1b\n" +
 	"\tstarts_at\x18\x01 \x01(\x03R\bstartsAt\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12\x1d\n" +
-	"\n" +
-	"called_off\x18\x03 \x01(\bR\tcalledOff\"O\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12\x1c\n" +
+	"\tcancelled\x18\x03 \x01(\bR\tcancelled\"O\n" +
 	"\x14AllowsShowingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
@@ -4614,19 +4613,19 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x15AllowsShowingResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1d\n" +
 	"\n" +
-	"first_name\x18\x02 \x01(\tR\tfirstName\"R\n" +
-	"\vTalkRequest\x12'\n" +
+	"first_name\x18\x02 \x01(\tR\tfirstName\"^\n" +
+	"\x17AssistantHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
-	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\xf3\x01\n" +
-	"\fTalkResponse\x12\x1a\n" +
+	"\bquestion\x18\x02 \x01(\x04R\bquestion\"\x84\x02\n" +
+	"\x18AssistantHistoryResponse\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x19\n" +
-	"\breply_to\x18\x02 \x01(\x04R\areplyTo\x12'\n" +
-	"\x05turns\x18\x03 \x03(\v2\x11.kith.v1.TalkTurnR\x05turns\x12\x1c\n" +
-	"\tforwarded\x18\x04 \x03(\tR\tforwarded\x12\x1a\n" +
-	"\bfleeting\x18\x05 \x01(\bR\bfleeting\x12\x18\n" +
+	"\breply_to\x18\x02 \x01(\x04R\areplyTo\x12*\n" +
+	"\x05turns\x18\x03 \x03(\v2\x14.kith.v1.HistoryTurnR\x05turns\x12\x1c\n" +
+	"\tforwarded\x18\x04 \x03(\tR\tforwarded\x12\x1c\n" +
+	"\tephemeral\x18\x05 \x01(\bR\tephemeral\x12\x18\n" +
 	"\acaption\x18\x06 \x01(\bR\acaption\x12/\n" +
-	"\aauthors\x18\a \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"\xa5\x01\n" +
-	"\bTalkTurn\x12\x1a\n" +
+	"\aauthors\x18\a \x03(\v2\x15.kith.v1.QuotedAuthorR\aauthors\"\xa8\x01\n" +
+	"\vHistoryTurn\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
 	"\x06grants\x18\x03 \x03(\x04R\x06grants\x12\x1c\n" +
@@ -4660,47 +4659,46 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06ending\x18\a \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x12\n" +
 	"\x04care\x18\b \x01(\bR\x04care\")\n" +
 	"\x13WriteAnswerResponse\x12\x12\n" +
-	"\x04over\x18\x01 \x01(\bR\x04over\".\n" +
-	"\x10CutAnswerRequest\x12\x1a\n" +
-	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x13\n" +
-	"\x11CutAnswerResponse\"B\n" +
+	"\x04over\x18\x01 \x01(\bR\x04over\"0\n" +
+	"\x12AbortAnswerRequest\x12\x1a\n" +
+	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
+	"\x13AbortAnswerResponse\"B\n" +
 	"\x14ForgetAnswersRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\"\x17\n" +
-	"\x15ForgetAnswersResponse\"0\n" +
-	"\x12NudgeAnswerRequest\x12\x1a\n" +
-	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x15\n" +
-	"\x13NudgeAnswerResponse2\xe8\x11\n" +
+	"\x15ForgetAnswersResponse\"1\n" +
+	"\x13RetryStalledRequest\x12\x1a\n" +
+	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x16\n" +
+	"\x14RetryStalledResponse2\xae\x12\n" +
 	"\n" +
 	"Assistants\x12T\n" +
-	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
-	"\tAnswering\x12\x19.kith.v1.AnsweringRequest\x1a\x1a.kith.v1.AnsweringResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
+	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
+	"\vOpenAnswers\x12\x1b.kith.v1.OpenAnswersRequest\x1a\x1c.kith.v1.OpenAnswersResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\x04Text\x12\x1a.kith.v1.AnswerTextRequest\x1a\x1b.kith.v1.AnswerTextResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
 	"\aReceipt\x12\x1d.kith.v1.AnswerReceiptRequest\x1a\x16.kith.v1.AnswerReceipt\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
 	"\x04Stop\x12\x1a.kith.v1.StopAnswerRequest\x1a\x1b.kith.v1.StopAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x01@\x01\x88\x01\x01\x12C\n" +
 	"\x05Grant\x12\x15.kith.v1.GrantRequest\x1a\x16.kith.v1.GrantResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Q\n" +
 	"\x06Revoke\x12\x1b.kith.v1.RevokeGrantRequest\x1a\x1c.kith.v1.RevokeGrantResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12N\n" +
-	"\x06Grants\x12\x1a.kith.v1.ListGrantsRequest\x1a\x1b.kith.v1.ListGrantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
-	"\x04Uses\x12\x18.kith.v1.ListUsesRequest\x1a\x19.kith.v1.ListUsesResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +
-	"\x05Audit\x12\x19.kith.v1.AuditUsesRequest\x1a\x19.kith.v1.ListUsesResponse\"\x18\x8a\xb5\x18\x14\b\x01\x12\auser_id(\x01@\x01p\x05\x88\x01\x01\x12U\n" +
-	"\x05Admit\x12\x1d.kith.v1.AdmitQuestionRequest\x1a\x1e.kith.v1.AdmitQuestionResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x88\x01\x01\x12Z\n" +
-	"\x06Settle\x12\x1e.kith.v1.SettleQuestionRequest\x1a\x1f.kith.v1.SettleQuestionResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\x88\x01\x01\x12T\n" +
-	"\n" +
-	"StillAsked\x12\x1a.kith.v1.StillAskedRequest\x1a\x1b.kith.v1.StillAskedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\x06Grants\x12\x1a.kith.v1.ListGrantsRequest\x1a\x1b.kith.v1.ListGrantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x05Usage\x12\x19.kith.v1.ListUsageRequest\x1a\x1a.kith.v1.ListUsageResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12Y\n" +
+	"\x05Audit\x12\x1a.kith.v1.AuditUsageRequest\x1a\x1a.kith.v1.ListUsageResponse\"\x18\x8a\xb5\x18\x14\b\x01\x12\auser_id(\x01@\x01p\x05\x88\x01\x01\x12U\n" +
+	"\x05Admit\x12\x1d.kith.v1.AdmitQuestionRequest\x1a\x1e.kith.v1.AdmitQuestionResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x88\x01\x01\x12_\n" +
+	"\rRecordOutcome\x12\x1d.kith.v1.RecordOutcomeRequest\x1a\x1e.kith.v1.RecordOutcomeResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\x88\x01\x01\x12`\n" +
+	"\x0eIsQuestionOpen\x12\x1e.kith.v1.IsQuestionOpenRequest\x1a\x1f.kith.v1.IsQuestionOpenResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
 	"\vForgetTexts\x12\x1e.kith.v1.ForgetUseTextsRequest\x1a\x1f.kith.v1.ForgetUseTextsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
 	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
-	"\fAuthorAllows\x12\x15.kith.v1.QuotedAuthor\x1a\x1d.kith.v1.AuthorAllowsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Talk\x12\x14.kith.v1.TalkRequest\x1a\x15.kith.v1.TalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +
+	"\fAuthorAllows\x12\x15.kith.v1.QuotedAuthor\x1a\x1d.kith.v1.AuthorAllowsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12n\n" +
+	"\aHistory\x12 .kith.v1.AssistantHistoryRequest\x1a!.kith.v1.AssistantHistoryResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +
 	"\aWaiting\x12\x1e.kith.v1.WaitingAnswersRequest\x1a\x1f.kith.v1.WaitingAnswersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\x05Ended\x12\x1c.kith.v1.AnswerEndingRequest\x1a\x1d.kith.v1.AnswerEndingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x05Begin\x12\x1b.kith.v1.BeginAnswerRequest\x1a\x1c.kith.v1.BeginAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12b\n" +
-	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12H\n" +
-	"\x03Cut\x12\x19.kith.v1.CutAnswerRequest\x1a\x1a.kith.v1.CutAnswerResponse\"\n" +
+	"\x05Write\x12\x1b.kith.v1.WriteAnswerRequest\x1a\x1c.kith.v1.WriteAnswerResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x88\x01\x01\x12N\n" +
+	"\x05Abort\x12\x1b.kith.v1.AbortAnswerRequest\x1a\x1c.kith.v1.AbortAnswerResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Y\n" +
 	"\n" +
-	"ForgetPage\x12\x1d.kith.v1.ForgetAnswersRequest\x1a\x1e.kith.v1.ForgetAnswersResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12N\n" +
-	"\x05Nudge\x12\x1b.kith.v1.NudgeAnswerRequest\x1a\x1c.kith.v1.NudgeAnswerResponse\"\n" +
+	"ForgetPage\x12\x1d.kith.v1.ForgetAnswersRequest\x1a\x1e.kith.v1.ForgetAnswersResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12W\n" +
+	"\fRetryStalled\x12\x1c.kith.v1.RetryStalledRequest\x1a\x1d.kith.v1.RetryStalledResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -4718,82 +4716,82 @@ func file_actors_feature_assistants_assistants_proto_rawDescGZIP() []byte {
 var file_actors_feature_assistants_assistants_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_actors_feature_assistants_assistants_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_actors_feature_assistants_assistants_proto_goTypes = []any{
-	(Grant_Scope)(0),               // 0: kith.v1.Grant.Scope
-	(AnswerReceipt_Field)(0),       // 1: kith.v1.AnswerReceipt.Field
-	(*ListAssistantsRequest)(nil),  // 2: kith.v1.ListAssistantsRequest
-	(*ListAssistantsResponse)(nil), // 3: kith.v1.ListAssistantsResponse
-	(*AssistantItem)(nil),          // 4: kith.v1.AssistantItem
-	(*AnsweringRequest)(nil),       // 5: kith.v1.AnsweringRequest
-	(*AnsweringResponse)(nil),      // 6: kith.v1.AnsweringResponse
-	(*AnsweringItem)(nil),          // 7: kith.v1.AnsweringItem
-	(*AnswerTextRequest)(nil),      // 8: kith.v1.AnswerTextRequest
-	(*AnswerTextResponse)(nil),     // 9: kith.v1.AnswerTextResponse
-	(*AnswerReceiptRequest)(nil),   // 10: kith.v1.AnswerReceiptRequest
-	(*StopAnswerRequest)(nil),      // 11: kith.v1.StopAnswerRequest
-	(*StopAnswerResponse)(nil),     // 12: kith.v1.StopAnswerResponse
-	(*AnswerAwaited)(nil),          // 13: kith.v1.AnswerAwaited
-	(*AnswerPiece)(nil),            // 14: kith.v1.AnswerPiece
-	(*AnswerEnded)(nil),            // 15: kith.v1.AnswerEnded
-	(*GrantsChanged)(nil),          // 16: kith.v1.GrantsChanged
-	(*Grant)(nil),                  // 17: kith.v1.Grant
-	(*AnswerSource)(nil),           // 18: kith.v1.AnswerSource
-	(*GrantRequest)(nil),           // 19: kith.v1.GrantRequest
-	(*GrantResponse)(nil),          // 20: kith.v1.GrantResponse
-	(*RevokeGrantRequest)(nil),     // 21: kith.v1.RevokeGrantRequest
-	(*RevokeGrantResponse)(nil),    // 22: kith.v1.RevokeGrantResponse
-	(*ListGrantsRequest)(nil),      // 23: kith.v1.ListGrantsRequest
-	(*ListGrantsResponse)(nil),     // 24: kith.v1.ListGrantsResponse
-	(*AnswerReceipt)(nil),          // 25: kith.v1.AnswerReceipt
-	(*QuotedAuthor)(nil),           // 26: kith.v1.QuotedAuthor
-	(*AuthorAllowsResponse)(nil),   // 27: kith.v1.AuthorAllowsResponse
-	(*OpenAnswer)(nil),             // 28: kith.v1.OpenAnswer
-	(*AnswerPart)(nil),             // 29: kith.v1.AnswerPart
-	(*OpenQuestion)(nil),           // 30: kith.v1.OpenQuestion
-	(*AskedQuestions)(nil),         // 31: kith.v1.AskedQuestions
-	(*AssistantUse)(nil),           // 32: kith.v1.AssistantUse
-	(*UseTexts)(nil),               // 33: kith.v1.UseTexts
-	(*KeptQuestion)(nil),           // 34: kith.v1.KeptQuestion
-	(*ForgetUseTextsRequest)(nil),  // 35: kith.v1.ForgetUseTextsRequest
-	(*ForgetUseTextsResponse)(nil), // 36: kith.v1.ForgetUseTextsResponse
-	(*ListUsesRequest)(nil),        // 37: kith.v1.ListUsesRequest
-	(*AuditUsesRequest)(nil),       // 38: kith.v1.AuditUsesRequest
-	(*ListUsesResponse)(nil),       // 39: kith.v1.ListUsesResponse
-	(*UseItem)(nil),                // 40: kith.v1.UseItem
-	(*AdmitQuestionRequest)(nil),   // 41: kith.v1.AdmitQuestionRequest
-	(*AdmitQuestionResponse)(nil),  // 42: kith.v1.AdmitQuestionResponse
-	(*SettleQuestionRequest)(nil),  // 43: kith.v1.SettleQuestionRequest
-	(*SettleQuestionResponse)(nil), // 44: kith.v1.SettleQuestionResponse
-	(*StillAskedRequest)(nil),      // 45: kith.v1.StillAskedRequest
-	(*StillAskedResponse)(nil),     // 46: kith.v1.StillAskedResponse
-	(*ReadPassagesRequest)(nil),    // 47: kith.v1.ReadPassagesRequest
-	(*ReadPassagesResponse)(nil),   // 48: kith.v1.ReadPassagesResponse
-	(*Passage)(nil),                // 49: kith.v1.Passage
-	(*PassageDate)(nil),            // 50: kith.v1.PassageDate
-	(*AllowsShowingRequest)(nil),   // 51: kith.v1.AllowsShowingRequest
-	(*AllowsShowingResponse)(nil),  // 52: kith.v1.AllowsShowingResponse
-	(*TalkRequest)(nil),            // 53: kith.v1.TalkRequest
-	(*TalkResponse)(nil),           // 54: kith.v1.TalkResponse
-	(*TalkTurn)(nil),               // 55: kith.v1.TalkTurn
-	(*WaitingAnswersRequest)(nil),  // 56: kith.v1.WaitingAnswersRequest
-	(*WaitingAnswersResponse)(nil), // 57: kith.v1.WaitingAnswersResponse
-	(*AnswerEndingRequest)(nil),    // 58: kith.v1.AnswerEndingRequest
-	(*AnswerEndingResponse)(nil),   // 59: kith.v1.AnswerEndingResponse
-	(*BeginAnswerRequest)(nil),     // 60: kith.v1.BeginAnswerRequest
-	(*BeginAnswerResponse)(nil),    // 61: kith.v1.BeginAnswerResponse
-	(*WriteAnswerRequest)(nil),     // 62: kith.v1.WriteAnswerRequest
-	(*WriteAnswerResponse)(nil),    // 63: kith.v1.WriteAnswerResponse
-	(*CutAnswerRequest)(nil),       // 64: kith.v1.CutAnswerRequest
-	(*CutAnswerResponse)(nil),      // 65: kith.v1.CutAnswerResponse
-	(*ForgetAnswersRequest)(nil),   // 66: kith.v1.ForgetAnswersRequest
-	(*ForgetAnswersResponse)(nil),  // 67: kith.v1.ForgetAnswersResponse
-	(*NudgeAnswerRequest)(nil),     // 68: kith.v1.NudgeAnswerRequest
-	(*NudgeAnswerResponse)(nil),    // 69: kith.v1.NudgeAnswerResponse
-	(Generated_Ending)(0),          // 70: kith.v1.Generated.Ending
+	(Grant_Scope)(0),                 // 0: kith.v1.Grant.Scope
+	(AnswerReceipt_Field)(0),         // 1: kith.v1.AnswerReceipt.Field
+	(*ListAssistantsRequest)(nil),    // 2: kith.v1.ListAssistantsRequest
+	(*ListAssistantsResponse)(nil),   // 3: kith.v1.ListAssistantsResponse
+	(*AssistantItem)(nil),            // 4: kith.v1.AssistantItem
+	(*OpenAnswersRequest)(nil),       // 5: kith.v1.OpenAnswersRequest
+	(*OpenAnswersResponse)(nil),      // 6: kith.v1.OpenAnswersResponse
+	(*OpenAnswerItem)(nil),           // 7: kith.v1.OpenAnswerItem
+	(*AnswerTextRequest)(nil),        // 8: kith.v1.AnswerTextRequest
+	(*AnswerTextResponse)(nil),       // 9: kith.v1.AnswerTextResponse
+	(*AnswerReceiptRequest)(nil),     // 10: kith.v1.AnswerReceiptRequest
+	(*StopAnswerRequest)(nil),        // 11: kith.v1.StopAnswerRequest
+	(*StopAnswerResponse)(nil),       // 12: kith.v1.StopAnswerResponse
+	(*AnswerPending)(nil),            // 13: kith.v1.AnswerPending
+	(*AnswerChunk)(nil),              // 14: kith.v1.AnswerChunk
+	(*AnswerEnded)(nil),              // 15: kith.v1.AnswerEnded
+	(*GrantsChanged)(nil),            // 16: kith.v1.GrantsChanged
+	(*Grant)(nil),                    // 17: kith.v1.Grant
+	(*AnswerSource)(nil),             // 18: kith.v1.AnswerSource
+	(*GrantRequest)(nil),             // 19: kith.v1.GrantRequest
+	(*GrantResponse)(nil),            // 20: kith.v1.GrantResponse
+	(*RevokeGrantRequest)(nil),       // 21: kith.v1.RevokeGrantRequest
+	(*RevokeGrantResponse)(nil),      // 22: kith.v1.RevokeGrantResponse
+	(*ListGrantsRequest)(nil),        // 23: kith.v1.ListGrantsRequest
+	(*ListGrantsResponse)(nil),       // 24: kith.v1.ListGrantsResponse
+	(*AnswerReceipt)(nil),            // 25: kith.v1.AnswerReceipt
+	(*QuotedAuthor)(nil),             // 26: kith.v1.QuotedAuthor
+	(*AuthorAllowsResponse)(nil),     // 27: kith.v1.AuthorAllowsResponse
+	(*OpenAnswer)(nil),               // 28: kith.v1.OpenAnswer
+	(*AnswerPart)(nil),               // 29: kith.v1.AnswerPart
+	(*OpenQuestion)(nil),             // 30: kith.v1.OpenQuestion
+	(*QuestionQuota)(nil),            // 31: kith.v1.QuestionQuota
+	(*AssistantUse)(nil),             // 32: kith.v1.AssistantUse
+	(*UseTexts)(nil),                 // 33: kith.v1.UseTexts
+	(*KeptQuestion)(nil),             // 34: kith.v1.KeptQuestion
+	(*ForgetUseTextsRequest)(nil),    // 35: kith.v1.ForgetUseTextsRequest
+	(*ForgetUseTextsResponse)(nil),   // 36: kith.v1.ForgetUseTextsResponse
+	(*ListUsageRequest)(nil),         // 37: kith.v1.ListUsageRequest
+	(*AuditUsageRequest)(nil),        // 38: kith.v1.AuditUsageRequest
+	(*ListUsageResponse)(nil),        // 39: kith.v1.ListUsageResponse
+	(*UseItem)(nil),                  // 40: kith.v1.UseItem
+	(*AdmitQuestionRequest)(nil),     // 41: kith.v1.AdmitQuestionRequest
+	(*AdmitQuestionResponse)(nil),    // 42: kith.v1.AdmitQuestionResponse
+	(*RecordOutcomeRequest)(nil),     // 43: kith.v1.RecordOutcomeRequest
+	(*RecordOutcomeResponse)(nil),    // 44: kith.v1.RecordOutcomeResponse
+	(*IsQuestionOpenRequest)(nil),    // 45: kith.v1.IsQuestionOpenRequest
+	(*IsQuestionOpenResponse)(nil),   // 46: kith.v1.IsQuestionOpenResponse
+	(*ReadPassagesRequest)(nil),      // 47: kith.v1.ReadPassagesRequest
+	(*ReadPassagesResponse)(nil),     // 48: kith.v1.ReadPassagesResponse
+	(*Passage)(nil),                  // 49: kith.v1.Passage
+	(*PassageDate)(nil),              // 50: kith.v1.PassageDate
+	(*AllowsShowingRequest)(nil),     // 51: kith.v1.AllowsShowingRequest
+	(*AllowsShowingResponse)(nil),    // 52: kith.v1.AllowsShowingResponse
+	(*AssistantHistoryRequest)(nil),  // 53: kith.v1.AssistantHistoryRequest
+	(*AssistantHistoryResponse)(nil), // 54: kith.v1.AssistantHistoryResponse
+	(*HistoryTurn)(nil),              // 55: kith.v1.HistoryTurn
+	(*WaitingAnswersRequest)(nil),    // 56: kith.v1.WaitingAnswersRequest
+	(*WaitingAnswersResponse)(nil),   // 57: kith.v1.WaitingAnswersResponse
+	(*AnswerEndingRequest)(nil),      // 58: kith.v1.AnswerEndingRequest
+	(*AnswerEndingResponse)(nil),     // 59: kith.v1.AnswerEndingResponse
+	(*BeginAnswerRequest)(nil),       // 60: kith.v1.BeginAnswerRequest
+	(*BeginAnswerResponse)(nil),      // 61: kith.v1.BeginAnswerResponse
+	(*WriteAnswerRequest)(nil),       // 62: kith.v1.WriteAnswerRequest
+	(*WriteAnswerResponse)(nil),      // 63: kith.v1.WriteAnswerResponse
+	(*AbortAnswerRequest)(nil),       // 64: kith.v1.AbortAnswerRequest
+	(*AbortAnswerResponse)(nil),      // 65: kith.v1.AbortAnswerResponse
+	(*ForgetAnswersRequest)(nil),     // 66: kith.v1.ForgetAnswersRequest
+	(*ForgetAnswersResponse)(nil),    // 67: kith.v1.ForgetAnswersResponse
+	(*RetryStalledRequest)(nil),      // 68: kith.v1.RetryStalledRequest
+	(*RetryStalledResponse)(nil),     // 69: kith.v1.RetryStalledResponse
+	(Generated_Ending)(0),            // 70: kith.v1.Generated.Ending
 }
 var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListAssistantsResponse.assistants:type_name -> kith.v1.AssistantItem
 	0,  // 1: kith.v1.AssistantItem.scopes:type_name -> kith.v1.Grant.Scope
-	7,  // 2: kith.v1.AnsweringResponse.answers:type_name -> kith.v1.AnsweringItem
+	7,  // 2: kith.v1.OpenAnswersResponse.answers:type_name -> kith.v1.OpenAnswerItem
 	0,  // 3: kith.v1.Grant.scope:type_name -> kith.v1.Grant.Scope
 	18, // 4: kith.v1.Grant.messages:type_name -> kith.v1.AnswerSource
 	0,  // 5: kith.v1.GrantRequest.scope:type_name -> kith.v1.Grant.Scope
@@ -4807,72 +4805,72 @@ var file_actors_feature_assistants_assistants_proto_depIdxs = []int32{
 	0,  // 13: kith.v1.AssistantUse.scopes:type_name -> kith.v1.Grant.Scope
 	1,  // 14: kith.v1.AssistantUse.fields:type_name -> kith.v1.AnswerReceipt.Field
 	70, // 15: kith.v1.AssistantUse.ending:type_name -> kith.v1.Generated.Ending
-	40, // 16: kith.v1.ListUsesResponse.uses:type_name -> kith.v1.UseItem
+	40, // 16: kith.v1.ListUsageResponse.uses:type_name -> kith.v1.UseItem
 	32, // 17: kith.v1.UseItem.use:type_name -> kith.v1.AssistantUse
 	33, // 18: kith.v1.UseItem.texts:type_name -> kith.v1.UseTexts
 	70, // 19: kith.v1.AdmitQuestionResponse.refusal:type_name -> kith.v1.Generated.Ending
 	17, // 20: kith.v1.AdmitQuestionResponse.grants:type_name -> kith.v1.Grant
-	32, // 21: kith.v1.SettleQuestionRequest.outcome:type_name -> kith.v1.AssistantUse
-	33, // 22: kith.v1.SettleQuestionRequest.texts:type_name -> kith.v1.UseTexts
+	32, // 21: kith.v1.RecordOutcomeRequest.outcome:type_name -> kith.v1.AssistantUse
+	33, // 22: kith.v1.RecordOutcomeRequest.texts:type_name -> kith.v1.UseTexts
 	49, // 23: kith.v1.ReadPassagesResponse.passages:type_name -> kith.v1.Passage
 	50, // 24: kith.v1.Passage.dates:type_name -> kith.v1.PassageDate
 	26, // 25: kith.v1.Passage.authors:type_name -> kith.v1.QuotedAuthor
-	55, // 26: kith.v1.TalkResponse.turns:type_name -> kith.v1.TalkTurn
-	26, // 27: kith.v1.TalkResponse.authors:type_name -> kith.v1.QuotedAuthor
-	26, // 28: kith.v1.TalkTurn.authors:type_name -> kith.v1.QuotedAuthor
+	55, // 26: kith.v1.AssistantHistoryResponse.turns:type_name -> kith.v1.HistoryTurn
+	26, // 27: kith.v1.AssistantHistoryResponse.authors:type_name -> kith.v1.QuotedAuthor
+	26, // 28: kith.v1.HistoryTurn.authors:type_name -> kith.v1.QuotedAuthor
 	70, // 29: kith.v1.AnswerEndingResponse.ending:type_name -> kith.v1.Generated.Ending
 	25, // 30: kith.v1.WriteAnswerRequest.receipt:type_name -> kith.v1.AnswerReceipt
 	70, // 31: kith.v1.WriteAnswerRequest.ending:type_name -> kith.v1.Generated.Ending
 	2,  // 32: kith.v1.Assistants.List:input_type -> kith.v1.ListAssistantsRequest
-	5,  // 33: kith.v1.Assistants.Answering:input_type -> kith.v1.AnsweringRequest
+	5,  // 33: kith.v1.Assistants.OpenAnswers:input_type -> kith.v1.OpenAnswersRequest
 	8,  // 34: kith.v1.Assistants.Text:input_type -> kith.v1.AnswerTextRequest
 	10, // 35: kith.v1.Assistants.Receipt:input_type -> kith.v1.AnswerReceiptRequest
 	11, // 36: kith.v1.Assistants.Stop:input_type -> kith.v1.StopAnswerRequest
 	19, // 37: kith.v1.Assistants.Grant:input_type -> kith.v1.GrantRequest
 	21, // 38: kith.v1.Assistants.Revoke:input_type -> kith.v1.RevokeGrantRequest
 	23, // 39: kith.v1.Assistants.Grants:input_type -> kith.v1.ListGrantsRequest
-	37, // 40: kith.v1.Assistants.Uses:input_type -> kith.v1.ListUsesRequest
-	38, // 41: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsesRequest
+	37, // 40: kith.v1.Assistants.Usage:input_type -> kith.v1.ListUsageRequest
+	38, // 41: kith.v1.Assistants.Audit:input_type -> kith.v1.AuditUsageRequest
 	41, // 42: kith.v1.Assistants.Admit:input_type -> kith.v1.AdmitQuestionRequest
-	43, // 43: kith.v1.Assistants.Settle:input_type -> kith.v1.SettleQuestionRequest
-	45, // 44: kith.v1.Assistants.StillAsked:input_type -> kith.v1.StillAskedRequest
+	43, // 43: kith.v1.Assistants.RecordOutcome:input_type -> kith.v1.RecordOutcomeRequest
+	45, // 44: kith.v1.Assistants.IsQuestionOpen:input_type -> kith.v1.IsQuestionOpenRequest
 	35, // 45: kith.v1.Assistants.ForgetTexts:input_type -> kith.v1.ForgetUseTextsRequest
 	47, // 46: kith.v1.Assistants.Read:input_type -> kith.v1.ReadPassagesRequest
 	51, // 47: kith.v1.Assistants.Allows:input_type -> kith.v1.AllowsShowingRequest
 	26, // 48: kith.v1.Assistants.AuthorAllows:input_type -> kith.v1.QuotedAuthor
-	53, // 49: kith.v1.Assistants.Talk:input_type -> kith.v1.TalkRequest
+	53, // 49: kith.v1.Assistants.History:input_type -> kith.v1.AssistantHistoryRequest
 	56, // 50: kith.v1.Assistants.Waiting:input_type -> kith.v1.WaitingAnswersRequest
 	58, // 51: kith.v1.Assistants.Ended:input_type -> kith.v1.AnswerEndingRequest
 	60, // 52: kith.v1.Assistants.Begin:input_type -> kith.v1.BeginAnswerRequest
 	62, // 53: kith.v1.Assistants.Write:input_type -> kith.v1.WriteAnswerRequest
-	64, // 54: kith.v1.Assistants.Cut:input_type -> kith.v1.CutAnswerRequest
+	64, // 54: kith.v1.Assistants.Abort:input_type -> kith.v1.AbortAnswerRequest
 	66, // 55: kith.v1.Assistants.ForgetPage:input_type -> kith.v1.ForgetAnswersRequest
-	68, // 56: kith.v1.Assistants.Nudge:input_type -> kith.v1.NudgeAnswerRequest
+	68, // 56: kith.v1.Assistants.RetryStalled:input_type -> kith.v1.RetryStalledRequest
 	3,  // 57: kith.v1.Assistants.List:output_type -> kith.v1.ListAssistantsResponse
-	6,  // 58: kith.v1.Assistants.Answering:output_type -> kith.v1.AnsweringResponse
+	6,  // 58: kith.v1.Assistants.OpenAnswers:output_type -> kith.v1.OpenAnswersResponse
 	9,  // 59: kith.v1.Assistants.Text:output_type -> kith.v1.AnswerTextResponse
 	25, // 60: kith.v1.Assistants.Receipt:output_type -> kith.v1.AnswerReceipt
 	12, // 61: kith.v1.Assistants.Stop:output_type -> kith.v1.StopAnswerResponse
 	20, // 62: kith.v1.Assistants.Grant:output_type -> kith.v1.GrantResponse
 	22, // 63: kith.v1.Assistants.Revoke:output_type -> kith.v1.RevokeGrantResponse
 	24, // 64: kith.v1.Assistants.Grants:output_type -> kith.v1.ListGrantsResponse
-	39, // 65: kith.v1.Assistants.Uses:output_type -> kith.v1.ListUsesResponse
-	39, // 66: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsesResponse
+	39, // 65: kith.v1.Assistants.Usage:output_type -> kith.v1.ListUsageResponse
+	39, // 66: kith.v1.Assistants.Audit:output_type -> kith.v1.ListUsageResponse
 	42, // 67: kith.v1.Assistants.Admit:output_type -> kith.v1.AdmitQuestionResponse
-	44, // 68: kith.v1.Assistants.Settle:output_type -> kith.v1.SettleQuestionResponse
-	46, // 69: kith.v1.Assistants.StillAsked:output_type -> kith.v1.StillAskedResponse
+	44, // 68: kith.v1.Assistants.RecordOutcome:output_type -> kith.v1.RecordOutcomeResponse
+	46, // 69: kith.v1.Assistants.IsQuestionOpen:output_type -> kith.v1.IsQuestionOpenResponse
 	36, // 70: kith.v1.Assistants.ForgetTexts:output_type -> kith.v1.ForgetUseTextsResponse
 	48, // 71: kith.v1.Assistants.Read:output_type -> kith.v1.ReadPassagesResponse
 	52, // 72: kith.v1.Assistants.Allows:output_type -> kith.v1.AllowsShowingResponse
 	27, // 73: kith.v1.Assistants.AuthorAllows:output_type -> kith.v1.AuthorAllowsResponse
-	54, // 74: kith.v1.Assistants.Talk:output_type -> kith.v1.TalkResponse
+	54, // 74: kith.v1.Assistants.History:output_type -> kith.v1.AssistantHistoryResponse
 	57, // 75: kith.v1.Assistants.Waiting:output_type -> kith.v1.WaitingAnswersResponse
 	59, // 76: kith.v1.Assistants.Ended:output_type -> kith.v1.AnswerEndingResponse
 	61, // 77: kith.v1.Assistants.Begin:output_type -> kith.v1.BeginAnswerResponse
 	63, // 78: kith.v1.Assistants.Write:output_type -> kith.v1.WriteAnswerResponse
-	65, // 79: kith.v1.Assistants.Cut:output_type -> kith.v1.CutAnswerResponse
+	65, // 79: kith.v1.Assistants.Abort:output_type -> kith.v1.AbortAnswerResponse
 	67, // 80: kith.v1.Assistants.ForgetPage:output_type -> kith.v1.ForgetAnswersResponse
-	69, // 81: kith.v1.Assistants.Nudge:output_type -> kith.v1.NudgeAnswerResponse
+	69, // 81: kith.v1.Assistants.RetryStalled:output_type -> kith.v1.RetryStalledResponse
 	57, // [57:82] is the sub-list for method output_type
 	32, // [32:57] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name

@@ -29,27 +29,33 @@ func (m *AssistantItem) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *AssistantItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AssistantItem) CloneVT() *AssistantItem                      { return ProtoClone(m).(*AssistantItem) }
 
-func (m *AnsweringRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AnsweringRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AnsweringRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *OpenAnswersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *OpenAnswersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OpenAnswersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AnsweringRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AnsweringRequest) CloneVT() *AnsweringRequest { return ProtoClone(m).(*AnsweringRequest) }
+func (m *OpenAnswersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OpenAnswersRequest) CloneVT() *OpenAnswersRequest {
+	return ProtoClone(m).(*OpenAnswersRequest)
+}
 
-func (m *AnsweringResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AnsweringResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AnsweringResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *OpenAnswersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *OpenAnswersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OpenAnswersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AnsweringResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *AnsweringResponse) CloneVT() *AnsweringResponse { return ProtoClone(m).(*AnsweringResponse) }
+func (m *OpenAnswersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OpenAnswersResponse) CloneVT() *OpenAnswersResponse {
+	return ProtoClone(m).(*OpenAnswersResponse)
+}
 
-func (m *AnsweringItem) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AnsweringItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AnsweringItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AnsweringItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AnsweringItem) CloneVT() *AnsweringItem                      { return ProtoClone(m).(*AnsweringItem) }
+func (m *OpenAnswerItem) SizeVT() int                { return ProtoSize(m) }
+func (m *OpenAnswerItem) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *OpenAnswerItem) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *OpenAnswerItem) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *OpenAnswerItem) CloneVT() *OpenAnswerItem   { return ProtoClone(m).(*OpenAnswerItem) }
 
 func (m *AnswerTextRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *AnswerTextRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -97,17 +103,17 @@ func (m *StopAnswerResponse) CloneVT() *StopAnswerResponse {
 	return ProtoClone(m).(*StopAnswerResponse)
 }
 
-func (m *AnswerAwaited) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AnswerAwaited) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AnswerAwaited) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AnswerAwaited) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AnswerAwaited) CloneVT() *AnswerAwaited                      { return ProtoClone(m).(*AnswerAwaited) }
+func (m *AnswerPending) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AnswerPending) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AnswerPending) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AnswerPending) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AnswerPending) CloneVT() *AnswerPending                      { return ProtoClone(m).(*AnswerPending) }
 
-func (m *AnswerPiece) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AnswerPiece) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AnswerPiece) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AnswerPiece) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AnswerPiece) CloneVT() *AnswerPiece                        { return ProtoClone(m).(*AnswerPiece) }
+func (m *AnswerChunk) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AnswerChunk) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AnswerChunk) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AnswerChunk) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AnswerChunk) CloneVT() *AnswerChunk                        { return ProtoClone(m).(*AnswerChunk) }
 
 func (m *AnswerEnded) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AnswerEnded) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -223,13 +229,11 @@ func (m *OpenQuestion) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *OpenQuestion) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *OpenQuestion) CloneVT() *OpenQuestion                       { return ProtoClone(m).(*OpenQuestion) }
 
-func (m *AskedQuestions) SizeVT() int                { return ProtoSize(m) }
-func (m *AskedQuestions) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AskedQuestions) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AskedQuestions) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AskedQuestions) CloneVT() *AskedQuestions   { return ProtoClone(m).(*AskedQuestions) }
+func (m *QuestionQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *QuestionQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *QuestionQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *QuestionQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *QuestionQuota) CloneVT() *QuestionQuota                      { return ProtoClone(m).(*QuestionQuota) }
 
 func (m *AssistantUse) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AssistantUse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -269,29 +273,29 @@ func (m *ForgetUseTextsResponse) CloneVT() *ForgetUseTextsResponse {
 	return ProtoClone(m).(*ForgetUseTextsResponse)
 }
 
-func (m *ListUsesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ListUsesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListUsesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListUsageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListUsageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListUsageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListUsesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListUsesRequest) CloneVT() *ListUsesRequest  { return ProtoClone(m).(*ListUsesRequest) }
+func (m *ListUsageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListUsageRequest) CloneVT() *ListUsageRequest { return ProtoClone(m).(*ListUsageRequest) }
 
-func (m *AuditUsesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AuditUsesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AuditUsesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AuditUsageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AuditUsageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AuditUsageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AuditUsesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AuditUsesRequest) CloneVT() *AuditUsesRequest { return ProtoClone(m).(*AuditUsesRequest) }
+func (m *AuditUsageRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *AuditUsageRequest) CloneVT() *AuditUsageRequest { return ProtoClone(m).(*AuditUsageRequest) }
 
-func (m *ListUsesResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ListUsesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListUsesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListUsageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListUsageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListUsageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListUsesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListUsesResponse) CloneVT() *ListUsesResponse { return ProtoClone(m).(*ListUsesResponse) }
+func (m *ListUsageResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ListUsageResponse) CloneVT() *ListUsageResponse { return ProtoClone(m).(*ListUsageResponse) }
 
 func (m *UseItem) SizeVT() int                                  { return ProtoSize(m) }
 func (m *UseItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -319,42 +323,44 @@ func (m *AdmitQuestionResponse) CloneVT() *AdmitQuestionResponse {
 	return ProtoClone(m).(*AdmitQuestionResponse)
 }
 
-func (m *SettleQuestionRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleQuestionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleQuestionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordOutcomeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordOutcomeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordOutcomeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleQuestionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleQuestionRequest) CloneVT() *SettleQuestionRequest {
-	return ProtoClone(m).(*SettleQuestionRequest)
+func (m *RecordOutcomeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordOutcomeRequest) CloneVT() *RecordOutcomeRequest {
+	return ProtoClone(m).(*RecordOutcomeRequest)
 }
 
-func (m *SettleQuestionResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleQuestionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleQuestionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordOutcomeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordOutcomeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordOutcomeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleQuestionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleQuestionResponse) CloneVT() *SettleQuestionResponse {
-	return ProtoClone(m).(*SettleQuestionResponse)
+func (m *RecordOutcomeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordOutcomeResponse) CloneVT() *RecordOutcomeResponse {
+	return ProtoClone(m).(*RecordOutcomeResponse)
 }
 
-func (m *StillAskedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *StillAskedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StillAskedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *IsQuestionOpenRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *IsQuestionOpenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *IsQuestionOpenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StillAskedRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *StillAskedRequest) CloneVT() *StillAskedRequest { return ProtoClone(m).(*StillAskedRequest) }
+func (m *IsQuestionOpenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *IsQuestionOpenRequest) CloneVT() *IsQuestionOpenRequest {
+	return ProtoClone(m).(*IsQuestionOpenRequest)
+}
 
-func (m *StillAskedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *StillAskedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StillAskedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *IsQuestionOpenResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *IsQuestionOpenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *IsQuestionOpenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StillAskedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *StillAskedResponse) CloneVT() *StillAskedResponse {
-	return ProtoClone(m).(*StillAskedResponse)
+func (m *IsQuestionOpenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *IsQuestionOpenResponse) CloneVT() *IsQuestionOpenResponse {
+	return ProtoClone(m).(*IsQuestionOpenResponse)
 }
 
 func (m *ReadPassagesRequest) SizeVT() int                { return ProtoSize(m) }
@@ -409,23 +415,31 @@ func (m *AllowsShowingResponse) CloneVT() *AllowsShowingResponse {
 	return ProtoClone(m).(*AllowsShowingResponse)
 }
 
-func (m *TalkRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TalkRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TalkRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TalkRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TalkRequest) CloneVT() *TalkRequest                        { return ProtoClone(m).(*TalkRequest) }
+func (m *AssistantHistoryRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AssistantHistoryRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AssistantHistoryRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AssistantHistoryRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AssistantHistoryRequest) CloneVT() *AssistantHistoryRequest {
+	return ProtoClone(m).(*AssistantHistoryRequest)
+}
 
-func (m *TalkResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TalkResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TalkResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TalkResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TalkResponse) CloneVT() *TalkResponse                       { return ProtoClone(m).(*TalkResponse) }
+func (m *AssistantHistoryResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AssistantHistoryResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AssistantHistoryResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AssistantHistoryResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AssistantHistoryResponse) CloneVT() *AssistantHistoryResponse {
+	return ProtoClone(m).(*AssistantHistoryResponse)
+}
 
-func (m *TalkTurn) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TalkTurn) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TalkTurn) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TalkTurn) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TalkTurn) CloneVT() *TalkTurn                           { return ProtoClone(m).(*TalkTurn) }
+func (m *HistoryTurn) SizeVT() int                                  { return ProtoSize(m) }
+func (m *HistoryTurn) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *HistoryTurn) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *HistoryTurn) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *HistoryTurn) CloneVT() *HistoryTurn                        { return ProtoClone(m).(*HistoryTurn) }
 
 func (m *WaitingAnswersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *WaitingAnswersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -507,21 +521,25 @@ func (m *WriteAnswerResponse) CloneVT() *WriteAnswerResponse {
 	return ProtoClone(m).(*WriteAnswerResponse)
 }
 
-func (m *CutAnswerRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *CutAnswerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *CutAnswerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AbortAnswerRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AbortAnswerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AbortAnswerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *CutAnswerRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *CutAnswerRequest) CloneVT() *CutAnswerRequest { return ProtoClone(m).(*CutAnswerRequest) }
+func (m *AbortAnswerRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AbortAnswerRequest) CloneVT() *AbortAnswerRequest {
+	return ProtoClone(m).(*AbortAnswerRequest)
+}
 
-func (m *CutAnswerResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *CutAnswerResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *CutAnswerResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AbortAnswerResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AbortAnswerResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AbortAnswerResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *CutAnswerResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *CutAnswerResponse) CloneVT() *CutAnswerResponse { return ProtoClone(m).(*CutAnswerResponse) }
+func (m *AbortAnswerResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AbortAnswerResponse) CloneVT() *AbortAnswerResponse {
+	return ProtoClone(m).(*AbortAnswerResponse)
+}
 
 func (m *ForgetAnswersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ForgetAnswersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -543,22 +561,22 @@ func (m *ForgetAnswersResponse) CloneVT() *ForgetAnswersResponse {
 	return ProtoClone(m).(*ForgetAnswersResponse)
 }
 
-func (m *NudgeAnswerRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *NudgeAnswerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NudgeAnswerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetryStalledRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RetryStalledRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetryStalledRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *NudgeAnswerRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NudgeAnswerRequest) CloneVT() *NudgeAnswerRequest {
-	return ProtoClone(m).(*NudgeAnswerRequest)
+func (m *RetryStalledRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetryStalledRequest) CloneVT() *RetryStalledRequest {
+	return ProtoClone(m).(*RetryStalledRequest)
 }
 
-func (m *NudgeAnswerResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *NudgeAnswerResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NudgeAnswerResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetryStalledResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RetryStalledResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetryStalledResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *NudgeAnswerResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NudgeAnswerResponse) CloneVT() *NudgeAnswerResponse {
-	return ProtoClone(m).(*NudgeAnswerResponse)
+func (m *RetryStalledResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetryStalledResponse) CloneVT() *RetryStalledResponse {
+	return ProtoClone(m).(*RetryStalledResponse)
 }

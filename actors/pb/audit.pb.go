@@ -21,40 +21,40 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type AdminAct_What int32
+type AdminLogEntry_What int32
 
 const (
-	AdminAct_WHAT_UNSPECIFIED   AdminAct_What = 0
-	AdminAct_JOINED             AdminAct_What = 1 // how. Not in a channel, like LEFT: its subscribers stay anonymous.
-	AdminAct_LEFT               AdminAct_What = 2
-	AdminAct_REMOVED            AdminAct_What = 3 // Without a ban.
-	AdminAct_BANNED             AdminAct_What = 4 // until
-	AdminAct_UNBANNED           AdminAct_What = 5
-	AdminAct_RESTRICTED         AdminAct_What = 6  // denies, until. Without denies, the restriction was lifted.
-	AdminAct_RANK_CHANGED       AdminAct_What = 7  // role
-	AdminAct_ROLE_CREATED       AdminAct_What = 8  // name, allows, denies
-	AdminAct_ROLE_CHANGED       AdminAct_What = 9  // name, allows, denies: as it is now.
-	AdminAct_ROLE_DELETED       AdminAct_What = 10 // name, allows, denies
-	AdminAct_ROLE_GIVEN         AdminAct_What = 11 // name
-	AdminAct_ROLE_TAKEN         AdminAct_What = 12 // name
-	AdminAct_TITLE_SET          AdminAct_What = 13 // name
-	AdminAct_SETTING_CHANGED    AdminAct_What = 14 // name, from, to
-	AdminAct_LINK_CREATED       AdminAct_What = 15 // name, until
-	AdminAct_LINK_REVOKED       AdminAct_What = 16 // name
-	AdminAct_REQUEST_DECLINED   AdminAct_What = 17
-	AdminAct_PINNED             AdminAct_What = 18 // seq
-	AdminAct_UNPINNED           AdminAct_What = 19 // seq; 0: all.
-	AdminAct_EDITED             AdminAct_What = 20 // seq, before, after
-	AdminAct_DELETED            AdminAct_What = 21 // seq, before
-	AdminAct_ALL_DELETED        AdminAct_What = 22 // All messages of the person. Their texts are not kept.
-	AdminAct_REPORT_DECIDED     AdminAct_What = 23 // name: what was decided.
-	AdminAct_COMMENT_DELETED    AdminAct_What = 24 // Of the person. seq: its post. Its text is not kept.
-	AdminAct_ALBUM_ITEM_REMOVED AdminAct_What = 30 // seq: of the album.
+	AdminLogEntry_WHAT_UNSPECIFIED   AdminLogEntry_What = 0
+	AdminLogEntry_JOINED             AdminLogEntry_What = 1 // how. Not in a channel, like LEFT: its subscribers stay anonymous.
+	AdminLogEntry_LEFT               AdminLogEntry_What = 2
+	AdminLogEntry_REMOVED            AdminLogEntry_What = 3 // Without a ban.
+	AdminLogEntry_BANNED             AdminLogEntry_What = 4 // until
+	AdminLogEntry_UNBANNED           AdminLogEntry_What = 5
+	AdminLogEntry_RESTRICTED         AdminLogEntry_What = 6  // denies, until. Without denies, the restriction was lifted.
+	AdminLogEntry_RANK_CHANGED       AdminLogEntry_What = 7  // role
+	AdminLogEntry_ROLE_CREATED       AdminLogEntry_What = 8  // name, allows, denies
+	AdminLogEntry_ROLE_CHANGED       AdminLogEntry_What = 9  // name, allows, denies: as it is now.
+	AdminLogEntry_ROLE_DELETED       AdminLogEntry_What = 10 // name, allows, denies
+	AdminLogEntry_ROLE_GIVEN         AdminLogEntry_What = 11 // name
+	AdminLogEntry_ROLE_TAKEN         AdminLogEntry_What = 12 // name
+	AdminLogEntry_TITLE_SET          AdminLogEntry_What = 13 // name
+	AdminLogEntry_SETTING_CHANGED    AdminLogEntry_What = 14 // name, from, to
+	AdminLogEntry_LINK_CREATED       AdminLogEntry_What = 15 // name, until
+	AdminLogEntry_LINK_REVOKED       AdminLogEntry_What = 16 // name
+	AdminLogEntry_REQUEST_DECLINED   AdminLogEntry_What = 17
+	AdminLogEntry_PINNED             AdminLogEntry_What = 18 // seq
+	AdminLogEntry_UNPINNED           AdminLogEntry_What = 19 // seq; 0: all.
+	AdminLogEntry_EDITED             AdminLogEntry_What = 20 // seq, before, after
+	AdminLogEntry_DELETED            AdminLogEntry_What = 21 // seq, before
+	AdminLogEntry_ALL_DELETED        AdminLogEntry_What = 22 // All messages of the person. Their texts are not kept.
+	AdminLogEntry_REPORT_DECIDED     AdminLogEntry_What = 23 // name: what was decided.
+	AdminLogEntry_COMMENT_DELETED    AdminLogEntry_What = 24 // Of the person. seq: its post. Its text is not kept.
+	AdminLogEntry_ALBUM_ITEM_REMOVED AdminLogEntry_What = 30 // seq: of the album.
 )
 
-// Enum value maps for AdminAct_What.
+// Enum value maps for AdminLogEntry_What.
 var (
-	AdminAct_What_name = map[int32]string{
+	AdminLogEntry_What_name = map[int32]string{
 		0:  "WHAT_UNSPECIFIED",
 		1:  "JOINED",
 		2:  "LEFT",
@@ -82,7 +82,7 @@ var (
 		24: "COMMENT_DELETED",
 		30: "ALBUM_ITEM_REMOVED",
 	}
-	AdminAct_What_value = map[string]int32{
+	AdminLogEntry_What_value = map[string]int32{
 		"WHAT_UNSPECIFIED":   0,
 		"JOINED":             1,
 		"LEFT":               2,
@@ -112,37 +112,37 @@ var (
 	}
 )
 
-func (x AdminAct_What) Enum() *AdminAct_What {
-	p := new(AdminAct_What)
+func (x AdminLogEntry_What) Enum() *AdminLogEntry_What {
+	p := new(AdminLogEntry_What)
 	*p = x
 	return p
 }
 
-func (x AdminAct_What) String() string {
+func (x AdminLogEntry_What) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (AdminAct_What) Descriptor() protoreflect.EnumDescriptor {
+func (AdminLogEntry_What) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_conversation_audit_proto_enumTypes[0].Descriptor()
 }
 
-func (AdminAct_What) Type() protoreflect.EnumType {
+func (AdminLogEntry_What) Type() protoreflect.EnumType {
 	return &file_actors_conversation_audit_proto_enumTypes[0]
 }
 
-func (x AdminAct_What) Number() protoreflect.EnumNumber {
+func (x AdminLogEntry_What) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use AdminAct_What.Descriptor instead.
-func (AdminAct_What) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use AdminLogEntry_What.Descriptor instead.
+func (AdminLogEntry_What) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_audit_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// An AdminAct is an entry of the admin log.
-type AdminAct struct {
+// An AdminLogEntry is an entry of the admin log.
+type AdminLogEntry struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
-	What   AdminAct_What          `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.AdminAct_What" json:"what,omitempty"`
+	What   AdminLogEntry_What     `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.AdminLogEntry_What" json:"what,omitempty"`
 	At     int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                      // Unix milliseconds.
 	By     string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`                       // User id of whoever did it. Empty: the server, the app, or somebody who was erased.
 	UserId string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // To whom it was done. For a message: its author, if it shows one.
@@ -162,20 +162,20 @@ type AdminAct struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AdminAct) Reset() {
-	*x = AdminAct{}
+func (x *AdminLogEntry) Reset() {
+	*x = AdminLogEntry{}
 	mi := &file_actors_conversation_audit_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AdminAct) String() string {
+func (x *AdminLogEntry) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AdminAct) ProtoMessage() {}
+func (*AdminLogEntry) ProtoMessage() {}
 
-func (x *AdminAct) ProtoReflect() protoreflect.Message {
+func (x *AdminLogEntry) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_audit_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -187,110 +187,110 @@ func (x *AdminAct) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AdminAct.ProtoReflect.Descriptor instead.
-func (*AdminAct) Descriptor() ([]byte, []int) {
+// Deprecated: Use AdminLogEntry.ProtoReflect.Descriptor instead.
+func (*AdminLogEntry) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_audit_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *AdminAct) GetWhat() AdminAct_What {
+func (x *AdminLogEntry) GetWhat() AdminLogEntry_What {
 	if x != nil {
 		return x.What
 	}
-	return AdminAct_WHAT_UNSPECIFIED
+	return AdminLogEntry_WHAT_UNSPECIFIED
 }
 
-func (x *AdminAct) GetAt() int64 {
+func (x *AdminLogEntry) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *AdminAct) GetBy() string {
+func (x *AdminLogEntry) GetBy() string {
 	if x != nil {
 		return x.By
 	}
 	return ""
 }
 
-func (x *AdminAct) GetUserId() string {
+func (x *AdminLogEntry) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *AdminAct) GetName() string {
+func (x *AdminLogEntry) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *AdminAct) GetFrom() string {
+func (x *AdminLogEntry) GetFrom() string {
 	if x != nil {
 		return x.From
 	}
 	return ""
 }
 
-func (x *AdminAct) GetTo() string {
+func (x *AdminLogEntry) GetTo() string {
 	if x != nil {
 		return x.To
 	}
 	return ""
 }
 
-func (x *AdminAct) GetAllows() []Right_Kind {
+func (x *AdminLogEntry) GetAllows() []Right_Kind {
 	if x != nil {
 		return x.Allows
 	}
 	return nil
 }
 
-func (x *AdminAct) GetDenies() []Right_Kind {
+func (x *AdminLogEntry) GetDenies() []Right_Kind {
 	if x != nil {
 		return x.Denies
 	}
 	return nil
 }
 
-func (x *AdminAct) GetUntil() int64 {
+func (x *AdminLogEntry) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *AdminAct) GetRole() Role {
+func (x *AdminLogEntry) GetRole() Role {
 	if x != nil {
 		return x.Role
 	}
 	return Role_ROLE_UNSPECIFIED
 }
 
-func (x *AdminAct) GetHow() Admission_How {
+func (x *AdminLogEntry) GetHow() Admission_How {
 	if x != nil {
 		return x.How
 	}
 	return Admission_HOW_UNSPECIFIED
 }
 
-func (x *AdminAct) GetSeq() uint64 {
+func (x *AdminLogEntry) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *AdminAct) GetBefore() *Content {
+func (x *AdminLogEntry) GetBefore() *Content {
 	if x != nil {
 		return x.Before
 	}
 	return nil
 }
 
-func (x *AdminAct) GetAfter() *Content {
+func (x *AdminLogEntry) GetAfter() *Content {
 	if x != nil {
 		return x.After
 	}
@@ -300,7 +300,7 @@ func (x *AdminAct) GetAfter() *Content {
 // An AdminLogRow is in no copy, because only moderators may see it.
 type AdminLogRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           *AdminAct              `protobuf:"bytes,1,opt,name=act,proto3" json:"act,omitempty"`      // Without `by`.
+	Act           *AdminLogEntry         `protobuf:"bytes,1,opt,name=act,proto3" json:"act,omitempty"`      // Without `by`.
 	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // Member number.
 	Next          uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`   // Seq of the next event of the conversation.
 	Wrote         uint64                 `protobuf:"varint,4,opt,name=wrote,proto3" json:"wrote,omitempty"` // Seq of the edit that wrote `before`; 0: none.
@@ -338,7 +338,7 @@ func (*AdminLogRow) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_audit_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *AdminLogRow) GetAct() *AdminAct {
+func (x *AdminLogRow) GetAct() *AdminLogEntry {
 	if x != nil {
 		return x.Act
 	}
@@ -415,9 +415,9 @@ var File_actors_conversation_audit_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xff\x06\n" +
-	"\bAdminAct\x12*\n" +
-	"\x04what\x18\x01 \x01(\x0e2\x16.kith.v1.AdminAct.WhatR\x04what\x12\x0e\n" +
+	"\x1factors/conversation/audit.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\a\n" +
+	"\rAdminLogEntry\x12/\n" +
+	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.AdminLogEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x12\n" +
@@ -467,9 +467,9 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\vALL_DELETED\x10\x16\x12\x12\n" +
 	"\x0eREPORT_DECIDED\x10\x17\x12\x13\n" +
 	"\x0fCOMMENT_DELETED\x10\x18\x12\x16\n" +
-	"\x12ALBUM_ITEM_REMOVED\x10\x1e\"\xc1\x01\n" +
-	"\vAdminLogRow\x12#\n" +
-	"\x03act\x18\x01 \x01(\v2\x11.kith.v1.AdminActR\x03act\x12\x0e\n" +
+	"\x12ALBUM_ITEM_REMOVED\x10\x1e\"\xc6\x01\n" +
+	"\vAdminLogRow\x12(\n" +
+	"\x03act\x18\x01 \x01(\v2\x16.kith.v1.AdminLogEntryR\x03act\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x12\n" +
 	"\x04next\x18\x03 \x01(\x04R\x04next\x12\x14\n" +
 	"\x05wrote\x18\x04 \x01(\x04R\x05wrote:S\x9a\xb5\x18O\b\xd8\x02\x1a4to show moderators for two days who has changed what0\x01@\x01J\x01\x06X\x01j\vact.user_id\"Y\n" +
@@ -491,24 +491,24 @@ func file_actors_conversation_audit_proto_rawDescGZIP() []byte {
 var file_actors_conversation_audit_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_conversation_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_actors_conversation_audit_proto_goTypes = []any{
-	(AdminAct_What)(0),   // 0: kith.v1.AdminAct.What
-	(*AdminAct)(nil),     // 1: kith.v1.AdminAct
-	(*AdminLogRow)(nil),  // 2: kith.v1.AdminLogRow
-	(*AdminLogHead)(nil), // 3: kith.v1.AdminLogHead
-	(Right_Kind)(0),      // 4: kith.v1.Right.Kind
-	(Role)(0),            // 5: kith.v1.Role
-	(Admission_How)(0),   // 6: kith.v1.Admission.How
-	(*Content)(nil),      // 7: kith.v1.Content
+	(AdminLogEntry_What)(0), // 0: kith.v1.AdminLogEntry.What
+	(*AdminLogEntry)(nil),   // 1: kith.v1.AdminLogEntry
+	(*AdminLogRow)(nil),     // 2: kith.v1.AdminLogRow
+	(*AdminLogHead)(nil),    // 3: kith.v1.AdminLogHead
+	(Right_Kind)(0),         // 4: kith.v1.Right.Kind
+	(Role)(0),               // 5: kith.v1.Role
+	(Admission_How)(0),      // 6: kith.v1.Admission.How
+	(*Content)(nil),         // 7: kith.v1.Content
 }
 var file_actors_conversation_audit_proto_depIdxs = []int32{
-	0, // 0: kith.v1.AdminAct.what:type_name -> kith.v1.AdminAct.What
-	4, // 1: kith.v1.AdminAct.allows:type_name -> kith.v1.Right.Kind
-	4, // 2: kith.v1.AdminAct.denies:type_name -> kith.v1.Right.Kind
-	5, // 3: kith.v1.AdminAct.role:type_name -> kith.v1.Role
-	6, // 4: kith.v1.AdminAct.how:type_name -> kith.v1.Admission.How
-	7, // 5: kith.v1.AdminAct.before:type_name -> kith.v1.Content
-	7, // 6: kith.v1.AdminAct.after:type_name -> kith.v1.Content
-	1, // 7: kith.v1.AdminLogRow.act:type_name -> kith.v1.AdminAct
+	0, // 0: kith.v1.AdminLogEntry.what:type_name -> kith.v1.AdminLogEntry.What
+	4, // 1: kith.v1.AdminLogEntry.allows:type_name -> kith.v1.Right.Kind
+	4, // 2: kith.v1.AdminLogEntry.denies:type_name -> kith.v1.Right.Kind
+	5, // 3: kith.v1.AdminLogEntry.role:type_name -> kith.v1.Role
+	6, // 4: kith.v1.AdminLogEntry.how:type_name -> kith.v1.Admission.How
+	7, // 5: kith.v1.AdminLogEntry.before:type_name -> kith.v1.Content
+	7, // 6: kith.v1.AdminLogEntry.after:type_name -> kith.v1.Content
+	1, // 7: kith.v1.AdminLogRow.act:type_name -> kith.v1.AdminLogEntry
 	8, // [8:8] is the sub-list for method output_type
 	8, // [8:8] is the sub-list for method input_type
 	8, // [8:8] is the sub-list for extension type_name

@@ -3,11 +3,11 @@
 
 package pb
 
-func (m *AdminAct) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AdminAct) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AdminAct) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AdminAct) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AdminAct) CloneVT() *AdminAct                           { return ProtoClone(m).(*AdminAct) }
+func (m *AdminLogEntry) SizeVT() int                                  { return ProtoSize(m) }
+func (m *AdminLogEntry) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *AdminLogEntry) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *AdminLogEntry) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *AdminLogEntry) CloneVT() *AdminLogEntry                      { return ProtoClone(m).(*AdminLogEntry) }
 
 func (m *AdminLogRow) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AdminLogRow) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

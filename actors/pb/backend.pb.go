@@ -401,7 +401,7 @@ type UserTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds, at most a day. Default: access_token_life.
+	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds, at most a day. Default: access_token_ttl.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -986,14 +986,14 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\bnetworks\x18\x04 \x03(\tR\bnetworks\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x05 \x01(\x03R\tcreatedAt\x12\x14\n" +
-	"\x05until\x18\x06 \x01(\x03R\x05until:=\x9a\xb5\x189\b\x98\x02\x1a$to recognize the back end of the app0\x03@\x01J\x01\x06X\x01r\x05until2\x91\x04\n" +
+	"\x05until\x18\x06 \x01(\x03R\x05until:=\x9a\xb5\x189\b\x98\x02\x1a$to recognize the back end of the app0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
 	"\x05Users\x12X\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12R\n" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12]\n" +
 	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12a\n" +
 	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x12L\n" +
-	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12J\n" +
-	"\x03Act\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xee\x01\n" +
+	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12L\n" +
+	"\x05ActAs\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xee\x01\n" +
 	"\x04Keys\x12K\n" +
 	"\x06Create\x12\x19.kith.v1.CreateKeyRequest\x1a\x1a.kith.v1.CreateKeyResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12M\n" +
@@ -1044,7 +1044,7 @@ var file_actors_feature_backend_backend_proto_depIdxs = []int32{
 	4,  // 5: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
 	6,  // 6: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
 	8,  // 7: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
-	10, // 8: kith.v1.Users.Act:input_type -> kith.v1.ActAsUserRequest
+	10, // 8: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
 	12, // 9: kith.v1.Keys.Create:input_type -> kith.v1.CreateKeyRequest
 	14, // 10: kith.v1.Keys.Revoke:input_type -> kith.v1.RevokeKeyRequest
 	16, // 11: kith.v1.Keys.List:input_type -> kith.v1.ListKeysRequest
@@ -1053,7 +1053,7 @@ var file_actors_feature_backend_backend_proto_depIdxs = []int32{
 	5,  // 14: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
 	7,  // 15: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
 	9,  // 16: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
-	11, // 17: kith.v1.Users.Act:output_type -> kith.v1.ActAsUserResponse
+	11, // 17: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
 	13, // 18: kith.v1.Keys.Create:output_type -> kith.v1.CreateKeyResponse
 	15, // 19: kith.v1.Keys.Revoke:output_type -> kith.v1.RevokeKeyResponse
 	17, // 20: kith.v1.Keys.List:output_type -> kith.v1.ListKeysResponse

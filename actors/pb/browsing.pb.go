@@ -213,7 +213,7 @@ func (x *ListFavouritesResponse) GetFavourites() []*Favourite {
 	return nil
 }
 
-type NoteBrowsedRequest struct {
+type RecordBrowsingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of a post; 0: the tribe or the page itself.
@@ -221,20 +221,20 @@ type NoteBrowsedRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *NoteBrowsedRequest) Reset() {
-	*x = NoteBrowsedRequest{}
+func (x *RecordBrowsingRequest) Reset() {
+	*x = RecordBrowsingRequest{}
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NoteBrowsedRequest) String() string {
+func (x *RecordBrowsingRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NoteBrowsedRequest) ProtoMessage() {}
+func (*RecordBrowsingRequest) ProtoMessage() {}
 
-func (x *NoteBrowsedRequest) ProtoReflect() protoreflect.Message {
+func (x *RecordBrowsingRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -246,45 +246,45 @@ func (x *NoteBrowsedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NoteBrowsedRequest.ProtoReflect.Descriptor instead.
-func (*NoteBrowsedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordBrowsingRequest.ProtoReflect.Descriptor instead.
+func (*RecordBrowsingRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *NoteBrowsedRequest) GetConversationId() uint64 {
+func (x *RecordBrowsingRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *NoteBrowsedRequest) GetSeq() uint64 {
+func (x *RecordBrowsingRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type NoteBrowsedResponse struct {
+type RecordBrowsingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NoteBrowsedResponse) Reset() {
-	*x = NoteBrowsedResponse{}
+func (x *RecordBrowsingResponse) Reset() {
+	*x = RecordBrowsingResponse{}
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NoteBrowsedResponse) String() string {
+func (x *RecordBrowsingResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NoteBrowsedResponse) ProtoMessage() {}
+func (*RecordBrowsingResponse) ProtoMessage() {}
 
-func (x *NoteBrowsedResponse) ProtoReflect() protoreflect.Message {
+func (x *RecordBrowsingResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -296,8 +296,8 @@ func (x *NoteBrowsedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NoteBrowsedResponse.ProtoReflect.Descriptor instead.
-func (*NoteBrowsedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordBrowsingResponse.ProtoReflect.Descriptor instead.
+func (*RecordBrowsingResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{5}
 }
 
@@ -339,7 +339,7 @@ func (*ListBrowsedRequest) Descriptor() ([]byte, []int) {
 
 type ListBrowsedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       []*Browsed             `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	Records       []*BrowsingRecord      `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
 	Paused        bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -375,7 +375,7 @@ func (*ListBrowsedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *ListBrowsedResponse) GetRecords() []*Browsed {
+func (x *ListBrowsedResponse) GetRecords() []*BrowsingRecord {
 	if x != nil {
 		return x.Records
 	}
@@ -679,8 +679,8 @@ func (x *Favourite) GetFolder() string {
 	return ""
 }
 
-// Browsed is a post or a tribe that the user has looked at.
-type Browsed struct {
+// BrowsingRecord is a post or a tribe that the user has looked at.
+type BrowsingRecord struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // 0: the tribe or the page itself.
@@ -689,20 +689,20 @@ type Browsed struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Browsed) Reset() {
-	*x = Browsed{}
+func (x *BrowsingRecord) Reset() {
+	*x = BrowsingRecord{}
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Browsed) String() string {
+func (x *BrowsingRecord) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Browsed) ProtoMessage() {}
+func (*BrowsingRecord) ProtoMessage() {}
 
-func (x *Browsed) ProtoReflect() protoreflect.Message {
+func (x *BrowsingRecord) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_browsing_browsing_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -714,26 +714,26 @@ func (x *Browsed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Browsed.ProtoReflect.Descriptor instead.
-func (*Browsed) Descriptor() ([]byte, []int) {
+// Deprecated: Use BrowsingRecord.ProtoReflect.Descriptor instead.
+func (*BrowsingRecord) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *Browsed) GetConversationId() uint64 {
+func (x *BrowsingRecord) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *Browsed) GetSeq() uint64 {
+func (x *BrowsingRecord) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Browsed) GetAt() int64 {
+func (x *BrowsingRecord) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
@@ -802,14 +802,14 @@ const file_actors_feature_browsing_browsing_proto_rawDesc = "" +
 	"\x16ListFavouritesResponse\x122\n" +
 	"\n" +
 	"favourites\x18\x01 \x03(\v2\x12.kith.v1.FavouriteR\n" +
-	"favourites\"O\n" +
-	"\x12NoteBrowsedRequest\x12'\n" +
+	"favourites\"R\n" +
+	"\x15RecordBrowsingRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x15\n" +
-	"\x13NoteBrowsedResponse\"\x14\n" +
-	"\x12ListBrowsedRequest\"Y\n" +
-	"\x13ListBrowsedResponse\x12*\n" +
-	"\arecords\x18\x01 \x03(\v2\x10.kith.v1.BrowsedR\arecords\x12\x16\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x18\n" +
+	"\x16RecordBrowsingResponse\"\x14\n" +
+	"\x12ListBrowsedRequest\"`\n" +
+	"\x13ListBrowsedResponse\x121\n" +
+	"\arecords\x18\x01 \x03(\v2\x17.kith.v1.BrowsingRecordR\arecords\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"M\n" +
 	"\x14PauseBrowsingRequest\x12\x1d\n" +
 	"\n" +
@@ -826,19 +826,19 @@ const file_actors_feature_browsing_browsing_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06folder\x18\x04 \x01(\tR\x06folder:Y\x9a\xb5\x18U\b\x88\x03\x1a to let the user find posts again*\x10posts/favourites0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01\"\xc8\x01\n" +
-	"\aBrowsed\x12'\n" +
+	"\x06folder\x18\x04 \x01(\tR\x06folder:Y\x9a\xb5\x18U\b\x88\x03\x1a to let the user find posts again*\x10posts/favourites0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01\"\xce\x01\n" +
+	"\x0eBrowsingRecord\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:r\x9a\xb5\x18n\b\x89\x03\x1a)to show the user what they have looked at*\rposts/browsed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\rbrowsing_lifer\x02at\"h\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:q\x9a\xb5\x18m\b\x89\x03\x1a)to show the user what they have looked at*\rposts/browsed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\fbrowsing_ttlr\x02at\"h\n" +
 	"\x0eBrowsingPaused\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at:F\x9a\xb5\x18B\b\x8a\x03\x1a(to record nothing that the user looks at*\rposts/browsed0\x01@\x01X\x012\xb0\x01\n" +
 	"\n" +
 	"Favourites\x12L\n" +
 	"\x03Set\x12\x1c.kith.v1.SetFavouriteRequest\x1a\x1d.kith.v1.SetFavouriteResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
-	"\x04List\x12\x1e.kith.v1.ListFavouritesRequest\x1a\x1f.kith.v1.ListFavouritesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x012\xd6\x02\n" +
-	"\bBrowsing\x12N\n" +
-	"\x04Note\x12\x1b.kith.v1.NoteBrowsedRequest\x1a\x1c.kith.v1.NoteBrowsedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12N\n" +
+	"\x04List\x12\x1e.kith.v1.ListFavouritesRequest\x1a\x1f.kith.v1.ListFavouritesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x012\xde\x02\n" +
+	"\bBrowsing\x12V\n" +
+	"\x06Record\x12\x1e.kith.v1.RecordBrowsingRequest\x1a\x1f.kith.v1.RecordBrowsingResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListBrowsedRequest\x1a\x1c.kith.v1.ListBrowsedResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x05Pause\x12\x1d.kith.v1.PauseBrowsingRequest\x1a\x1e.kith.v1.PauseBrowsingResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12V\n" +
@@ -862,8 +862,8 @@ var file_actors_feature_browsing_browsing_proto_goTypes = []any{
 	(*SetFavouriteResponse)(nil),   // 1: kith.v1.SetFavouriteResponse
 	(*ListFavouritesRequest)(nil),  // 2: kith.v1.ListFavouritesRequest
 	(*ListFavouritesResponse)(nil), // 3: kith.v1.ListFavouritesResponse
-	(*NoteBrowsedRequest)(nil),     // 4: kith.v1.NoteBrowsedRequest
-	(*NoteBrowsedResponse)(nil),    // 5: kith.v1.NoteBrowsedResponse
+	(*RecordBrowsingRequest)(nil),  // 4: kith.v1.RecordBrowsingRequest
+	(*RecordBrowsingResponse)(nil), // 5: kith.v1.RecordBrowsingResponse
 	(*ListBrowsedRequest)(nil),     // 6: kith.v1.ListBrowsedRequest
 	(*ListBrowsedResponse)(nil),    // 7: kith.v1.ListBrowsedResponse
 	(*PauseBrowsingRequest)(nil),   // 8: kith.v1.PauseBrowsingRequest
@@ -872,21 +872,21 @@ var file_actors_feature_browsing_browsing_proto_goTypes = []any{
 	(*DeleteBrowsedResponse)(nil),  // 11: kith.v1.DeleteBrowsedResponse
 	(*FavouritesChanged)(nil),      // 12: kith.v1.FavouritesChanged
 	(*Favourite)(nil),              // 13: kith.v1.Favourite
-	(*Browsed)(nil),                // 14: kith.v1.Browsed
+	(*BrowsingRecord)(nil),         // 14: kith.v1.BrowsingRecord
 	(*BrowsingPaused)(nil),         // 15: kith.v1.BrowsingPaused
 }
 var file_actors_feature_browsing_browsing_proto_depIdxs = []int32{
 	13, // 0: kith.v1.ListFavouritesResponse.favourites:type_name -> kith.v1.Favourite
-	14, // 1: kith.v1.ListBrowsedResponse.records:type_name -> kith.v1.Browsed
+	14, // 1: kith.v1.ListBrowsedResponse.records:type_name -> kith.v1.BrowsingRecord
 	0,  // 2: kith.v1.Favourites.Set:input_type -> kith.v1.SetFavouriteRequest
 	2,  // 3: kith.v1.Favourites.List:input_type -> kith.v1.ListFavouritesRequest
-	4,  // 4: kith.v1.Browsing.Note:input_type -> kith.v1.NoteBrowsedRequest
+	4,  // 4: kith.v1.Browsing.Record:input_type -> kith.v1.RecordBrowsingRequest
 	6,  // 5: kith.v1.Browsing.List:input_type -> kith.v1.ListBrowsedRequest
 	8,  // 6: kith.v1.Browsing.Pause:input_type -> kith.v1.PauseBrowsingRequest
 	10, // 7: kith.v1.Browsing.Delete:input_type -> kith.v1.DeleteBrowsedRequest
 	1,  // 8: kith.v1.Favourites.Set:output_type -> kith.v1.SetFavouriteResponse
 	3,  // 9: kith.v1.Favourites.List:output_type -> kith.v1.ListFavouritesResponse
-	5,  // 10: kith.v1.Browsing.Note:output_type -> kith.v1.NoteBrowsedResponse
+	5,  // 10: kith.v1.Browsing.Record:output_type -> kith.v1.RecordBrowsingResponse
 	7,  // 11: kith.v1.Browsing.List:output_type -> kith.v1.ListBrowsedResponse
 	9,  // 12: kith.v1.Browsing.Pause:output_type -> kith.v1.PauseBrowsingResponse
 	11, // 13: kith.v1.Browsing.Delete:output_type -> kith.v1.DeleteBrowsedResponse

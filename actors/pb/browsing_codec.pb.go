@@ -43,24 +43,24 @@ func (m *ListFavouritesResponse) CloneVT() *ListFavouritesResponse {
 	return ProtoClone(m).(*ListFavouritesResponse)
 }
 
-func (m *NoteBrowsedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *NoteBrowsedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoteBrowsedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordBrowsingRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordBrowsingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordBrowsingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *NoteBrowsedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NoteBrowsedRequest) CloneVT() *NoteBrowsedRequest {
-	return ProtoClone(m).(*NoteBrowsedRequest)
+func (m *RecordBrowsingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordBrowsingRequest) CloneVT() *RecordBrowsingRequest {
+	return ProtoClone(m).(*RecordBrowsingRequest)
 }
 
-func (m *NoteBrowsedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *NoteBrowsedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoteBrowsedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordBrowsingResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordBrowsingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordBrowsingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *NoteBrowsedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NoteBrowsedResponse) CloneVT() *NoteBrowsedResponse {
-	return ProtoClone(m).(*NoteBrowsedResponse)
+func (m *RecordBrowsingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordBrowsingResponse) CloneVT() *RecordBrowsingResponse {
+	return ProtoClone(m).(*RecordBrowsingResponse)
 }
 
 func (m *ListBrowsedRequest) SizeVT() int                { return ProtoSize(m) }
@@ -137,11 +137,13 @@ func (m *Favourite) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *Favourite) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Favourite) CloneVT() *Favourite                          { return ProtoClone(m).(*Favourite) }
 
-func (m *Browsed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Browsed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Browsed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Browsed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Browsed) CloneVT() *Browsed                            { return ProtoClone(m).(*Browsed) }
+func (m *BrowsingRecord) SizeVT() int                { return ProtoSize(m) }
+func (m *BrowsingRecord) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *BrowsingRecord) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *BrowsingRecord) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *BrowsingRecord) CloneVT() *BrowsingRecord   { return ProtoClone(m).(*BrowsingRecord) }
 
 func (m *BrowsingPaused) SizeVT() int                { return ProtoSize(m) }
 func (m *BrowsingPaused) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

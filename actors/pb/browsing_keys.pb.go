@@ -29,28 +29,28 @@ func FavouriteByConversation(conversation uint64) Prefix[FavouriteKey] {
 	return Prefix[FavouriteKey](Key(nil).U64(conversation))
 }
 
-// BrowsedKey is the key of a row of Browsed.
-type BrowsedKey struct {
+// BrowsingRecordKey is the key of a row of BrowsingRecord.
+type BrowsingRecordKey struct {
 	Conversation uint64
 	Post         uint64
 }
 
 // Row says which rows have such keys.
-func (BrowsedKey) Row() *Browsed { return nil }
+func (BrowsingRecordKey) Row() *BrowsingRecord { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k BrowsedKey) AppendTo(b Key) Key {
+func (k BrowsingRecordKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
 // TakeFrom splits off a leading key.
-func (BrowsedKey) TakeFrom(b Key) (k BrowsedKey, rest Key) {
+func (BrowsingRecordKey) TakeFrom(b Key) (k BrowsingRecordKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// BrowsedByConversation names the rows whose keys begin so.
-func BrowsedByConversation(conversation uint64) Prefix[BrowsedKey] {
-	return Prefix[BrowsedKey](Key(nil).U64(conversation))
+// BrowsingRecordByConversation names the rows whose keys begin so.
+func BrowsingRecordByConversation(conversation uint64) Prefix[BrowsingRecordKey] {
+	return Prefix[BrowsingRecordKey](Key(nil).U64(conversation))
 }

@@ -654,28 +654,28 @@ func (x *ChannelChanged) GetSignatures() bool {
 	return false
 }
 
-// Viewed contains the seq up to which a subscriber has viewed posts.
-type Viewed struct {
+// ViewPosition contains the seq up to which a subscriber has viewed posts.
+type ViewPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Viewed) Reset() {
-	*x = Viewed{}
+func (x *ViewPosition) Reset() {
+	*x = ViewPosition{}
 	mi := &file_actors_feature_channels_channels_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Viewed) String() string {
+func (x *ViewPosition) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Viewed) ProtoMessage() {}
+func (*ViewPosition) ProtoMessage() {}
 
-func (x *Viewed) ProtoReflect() protoreflect.Message {
+func (x *ViewPosition) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_channels_channels_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -687,12 +687,12 @@ func (x *Viewed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Viewed.ProtoReflect.Descriptor instead.
-func (*Viewed) Descriptor() ([]byte, []int) {
+// Deprecated: Use ViewPosition.ProtoReflect.Descriptor instead.
+func (*ViewPosition) Descriptor() ([]byte, []int) {
 	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *Viewed) GetSeq() uint64 {
+func (x *ViewPosition) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
@@ -793,8 +793,8 @@ const file_actors_feature_channels_channels_proto_rawDesc = "" +
 	"\x0eChannelChanged\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x01 \x01(\bR\n" +
-	"signatures:\v\x92\xb5\x18\a\b\xc3\x01\x10\x02\x18\x01\"w\n" +
-	"\x06Viewed\x12\x10\n" +
+	"signatures:\v\x92\xb5\x18\a\b\xc3\x01\x10\x02\x18\x01\"}\n" +
+	"\fViewPosition\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:[\x9a\xb5\x18W\b\x88\x01\x1a.to count them once among the viewers of a post*\x19conversations/<id>/viewed0\x03@\x01J\x01\x02X\x01\"Z\n" +
 	"\n" +
 	"ViewChange\x12\x0e\n" +
@@ -833,7 +833,7 @@ var file_actors_feature_channels_channels_proto_goTypes = []any{
 	(*SubscriberLeft)(nil),        // 10: kith.v1.SubscriberLeft
 	(*AdminsChanged)(nil),         // 11: kith.v1.AdminsChanged
 	(*ChannelChanged)(nil),        // 12: kith.v1.ChannelChanged
-	(*Viewed)(nil),                // 13: kith.v1.Viewed
+	(*ViewPosition)(nil),          // 13: kith.v1.ViewPosition
 	(*ViewChange)(nil),            // 14: kith.v1.ViewChange
 }
 var file_actors_feature_channels_channels_proto_depIdxs = []int32{

@@ -103,11 +103,11 @@ func (m *ChannelChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ChannelChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ChannelChanged) CloneVT() *ChannelChanged   { return ProtoClone(m).(*ChannelChanged) }
 
-func (m *Viewed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Viewed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Viewed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Viewed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Viewed) CloneVT() *Viewed                             { return ProtoClone(m).(*Viewed) }
+func (m *ViewPosition) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ViewPosition) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ViewPosition) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ViewPosition) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ViewPosition) CloneVT() *ViewPosition                       { return ProtoClone(m).(*ViewPosition) }
 
 func (m *ViewChange) SizeVT() int                                  { return ProtoSize(m) }
 func (m *ViewChange) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

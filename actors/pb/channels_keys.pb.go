@@ -3,21 +3,21 @@
 
 package pb
 
-// ViewedKey is the key of a row of Viewed.
-type ViewedKey struct {
+// ViewPositionKey is the key of a row of ViewPosition.
+type ViewPositionKey struct {
 	Member uint32
 }
 
 // Row says which rows have such keys.
-func (ViewedKey) Row() *Viewed { return nil }
+func (ViewPositionKey) Row() *ViewPosition { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ViewedKey) AppendTo(b Key) Key {
+func (k ViewPositionKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
 // TakeFrom splits off a leading key.
-func (ViewedKey) TakeFrom(b Key) (k ViewedKey, rest Key) {
+func (ViewPositionKey) TakeFrom(b Key) (k ViewPositionKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
 }

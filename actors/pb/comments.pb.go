@@ -484,7 +484,7 @@ func (x *ListCommentsResponse) GetDeletes() bool {
 	return false
 }
 
-type GlanceAtThreadRequest struct {
+type ThreadSummaryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -492,20 +492,20 @@ type GlanceAtThreadRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *GlanceAtThreadRequest) Reset() {
-	*x = GlanceAtThreadRequest{}
+func (x *ThreadSummaryRequest) Reset() {
+	*x = ThreadSummaryRequest{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GlanceAtThreadRequest) String() string {
+func (x *ThreadSummaryRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GlanceAtThreadRequest) ProtoMessage() {}
+func (*ThreadSummaryRequest) ProtoMessage() {}
 
-func (x *GlanceAtThreadRequest) ProtoReflect() protoreflect.Message {
+func (x *ThreadSummaryRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -517,26 +517,26 @@ func (x *GlanceAtThreadRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GlanceAtThreadRequest.ProtoReflect.Descriptor instead.
-func (*GlanceAtThreadRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ThreadSummaryRequest.ProtoReflect.Descriptor instead.
+func (*ThreadSummaryRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *GlanceAtThreadRequest) GetConversationId() uint64 {
+func (x *ThreadSummaryRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *GlanceAtThreadRequest) GetSeq() uint64 {
+func (x *ThreadSummaryRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type GlanceAtThreadResponse struct {
+type ThreadSummaryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Total         uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
 	Latest        []*CommentItem         `protobuf:"bytes,2,rep,name=latest,proto3" json:"latest,omitempty"`
@@ -544,20 +544,20 @@ type GlanceAtThreadResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GlanceAtThreadResponse) Reset() {
-	*x = GlanceAtThreadResponse{}
+func (x *ThreadSummaryResponse) Reset() {
+	*x = ThreadSummaryResponse{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GlanceAtThreadResponse) String() string {
+func (x *ThreadSummaryResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GlanceAtThreadResponse) ProtoMessage() {}
+func (*ThreadSummaryResponse) ProtoMessage() {}
 
-func (x *GlanceAtThreadResponse) ProtoReflect() protoreflect.Message {
+func (x *ThreadSummaryResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -569,26 +569,26 @@ func (x *GlanceAtThreadResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GlanceAtThreadResponse.ProtoReflect.Descriptor instead.
-func (*GlanceAtThreadResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ThreadSummaryResponse.ProtoReflect.Descriptor instead.
+func (*ThreadSummaryResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *GlanceAtThreadResponse) GetTotal() uint32 {
+func (x *ThreadSummaryResponse) GetTotal() uint32 {
 	if x != nil {
 		return x.Total
 	}
 	return 0
 }
 
-func (x *GlanceAtThreadResponse) GetLatest() []*CommentItem {
+func (x *ThreadSummaryResponse) GetLatest() []*CommentItem {
 	if x != nil {
 		return x.Latest
 	}
 	return nil
 }
 
-type ThreadBegunRequest struct {
+type ThreadStartedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	Commented     bool                   `protobuf:"varint,2,opt,name=commented,proto3" json:"commented,omitempty"` // It has got a comment; false: it was only opened.
@@ -596,20 +596,20 @@ type ThreadBegunRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ThreadBegunRequest) Reset() {
-	*x = ThreadBegunRequest{}
+func (x *ThreadStartedRequest) Reset() {
+	*x = ThreadStartedRequest{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ThreadBegunRequest) String() string {
+func (x *ThreadStartedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ThreadBegunRequest) ProtoMessage() {}
+func (*ThreadStartedRequest) ProtoMessage() {}
 
-func (x *ThreadBegunRequest) ProtoReflect() protoreflect.Message {
+func (x *ThreadStartedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -621,45 +621,45 @@ func (x *ThreadBegunRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ThreadBegunRequest.ProtoReflect.Descriptor instead.
-func (*ThreadBegunRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ThreadStartedRequest.ProtoReflect.Descriptor instead.
+func (*ThreadStartedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *ThreadBegunRequest) GetSeq() uint64 {
+func (x *ThreadStartedRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ThreadBegunRequest) GetCommented() bool {
+func (x *ThreadStartedRequest) GetCommented() bool {
 	if x != nil {
 		return x.Commented
 	}
 	return false
 }
 
-type ThreadBegunResponse struct {
+type ThreadStartedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ThreadBegunResponse) Reset() {
-	*x = ThreadBegunResponse{}
+func (x *ThreadStartedResponse) Reset() {
+	*x = ThreadStartedResponse{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ThreadBegunResponse) String() string {
+func (x *ThreadStartedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ThreadBegunResponse) ProtoMessage() {}
+func (*ThreadStartedResponse) ProtoMessage() {}
 
-func (x *ThreadBegunResponse) ProtoReflect() protoreflect.Message {
+func (x *ThreadStartedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -671,8 +671,8 @@ func (x *ThreadBegunResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ThreadBegunResponse.ProtoReflect.Descriptor instead.
-func (*ThreadBegunResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ThreadStartedResponse.ProtoReflect.Descriptor instead.
+func (*ThreadStartedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{8}
 }
 
@@ -1260,7 +1260,7 @@ func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{22}
 }
 
-type RecallNoticesRequest struct {
+type RetractNoticesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // Of the post.
 	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"` // 0: all comments, but only for those of the members who cannot read the post.
@@ -1269,20 +1269,20 @@ type RecallNoticesRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecallNoticesRequest) Reset() {
-	*x = RecallNoticesRequest{}
+func (x *RetractNoticesRequest) Reset() {
+	*x = RetractNoticesRequest{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecallNoticesRequest) String() string {
+func (x *RetractNoticesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecallNoticesRequest) ProtoMessage() {}
+func (*RetractNoticesRequest) ProtoMessage() {}
 
-func (x *RecallNoticesRequest) ProtoReflect() protoreflect.Message {
+func (x *RetractNoticesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1294,52 +1294,52 @@ func (x *RecallNoticesRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecallNoticesRequest.ProtoReflect.Descriptor instead.
-func (*RecallNoticesRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetractNoticesRequest.ProtoReflect.Descriptor instead.
+func (*RetractNoticesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *RecallNoticesRequest) GetSeq() uint64 {
+func (x *RetractNoticesRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *RecallNoticesRequest) GetComment() uint64 {
+func (x *RetractNoticesRequest) GetComment() uint64 {
 	if x != nil {
 		return x.Comment
 	}
 	return 0
 }
 
-func (x *RecallNoticesRequest) GetMembers() []uint32 {
+func (x *RetractNoticesRequest) GetMembers() []uint32 {
 	if x != nil {
 		return x.Members
 	}
 	return nil
 }
 
-type RecallNoticesResponse struct {
+type RetractNoticesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecallNoticesResponse) Reset() {
-	*x = RecallNoticesResponse{}
+func (x *RetractNoticesResponse) Reset() {
+	*x = RetractNoticesResponse{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecallNoticesResponse) String() string {
+func (x *RetractNoticesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecallNoticesResponse) ProtoMessage() {}
+func (*RetractNoticesResponse) ProtoMessage() {}
 
-func (x *RecallNoticesResponse) ProtoReflect() protoreflect.Message {
+func (x *RetractNoticesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1351,12 +1351,12 @@ func (x *RecallNoticesResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecallNoticesResponse.ProtoReflect.Descriptor instead.
-func (*RecallNoticesResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetractNoticesResponse.ProtoReflect.Descriptor instead.
+func (*RetractNoticesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
-type RecallExpiredRequest struct {
+type RetractNoticesPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
@@ -1364,20 +1364,20 @@ type RecallExpiredRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecallExpiredRequest) Reset() {
-	*x = RecallExpiredRequest{}
+func (x *RetractNoticesPageRequest) Reset() {
+	*x = RetractNoticesPageRequest{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecallExpiredRequest) String() string {
+func (x *RetractNoticesPageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecallExpiredRequest) ProtoMessage() {}
+func (*RetractNoticesPageRequest) ProtoMessage() {}
 
-func (x *RecallExpiredRequest) ProtoReflect() protoreflect.Message {
+func (x *RetractNoticesPageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1389,45 +1389,45 @@ func (x *RecallExpiredRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecallExpiredRequest.ProtoReflect.Descriptor instead.
-func (*RecallExpiredRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetractNoticesPageRequest.ProtoReflect.Descriptor instead.
+func (*RetractNoticesPageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *RecallExpiredRequest) GetFrom() uint64 {
+func (x *RetractNoticesPageRequest) GetFrom() uint64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *RecallExpiredRequest) GetThrough() uint64 {
+func (x *RetractNoticesPageRequest) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-type RecallExpiredResponse struct {
+type RetractNoticesPageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecallExpiredResponse) Reset() {
-	*x = RecallExpiredResponse{}
+func (x *RetractNoticesPageResponse) Reset() {
+	*x = RetractNoticesPageResponse{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecallExpiredResponse) String() string {
+func (x *RetractNoticesPageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecallExpiredResponse) ProtoMessage() {}
+func (*RetractNoticesPageResponse) ProtoMessage() {}
 
-func (x *RecallExpiredResponse) ProtoReflect() protoreflect.Message {
+func (x *RetractNoticesPageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1439,8 +1439,8 @@ func (x *RecallExpiredResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecallExpiredResponse.ProtoReflect.Descriptor instead.
-func (*RecallExpiredResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetractNoticesPageResponse.ProtoReflect.Descriptor instead.
+func (*RetractNoticesPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{26}
 }
 
@@ -1826,28 +1826,28 @@ func (*CommentedPost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{33}
 }
 
-// Noticed has those who were told of a post or a comment.
-type Noticed struct {
+// NoticeRecipients has those who were told of a post or a comment.
+type NoticeRecipients struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"` // Their numbers in the tribe or the page, also if the row is in a thread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Noticed) Reset() {
-	*x = Noticed{}
+func (x *NoticeRecipients) Reset() {
+	*x = NoticeRecipients{}
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Noticed) String() string {
+func (x *NoticeRecipients) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Noticed) ProtoMessage() {}
+func (*NoticeRecipients) ProtoMessage() {}
 
-func (x *Noticed) ProtoReflect() protoreflect.Message {
+func (x *NoticeRecipients) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_comments_comments_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1859,12 +1859,12 @@ func (x *Noticed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Noticed.ProtoReflect.Descriptor instead.
-func (*Noticed) Descriptor() ([]byte, []int) {
+// Deprecated: Use NoticeRecipients.ProtoReflect.Descriptor instead.
+func (*NoticeRecipients) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *Noticed) GetMembers() []uint32 {
+func (x *NoticeRecipients) GetMembers() []uint32 {
 	if x != nil {
 		return x.Members
 	}
@@ -1916,17 +1916,17 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x18\n" +
 	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletes\"R\n" +
-	"\x15GlanceAtThreadRequest\x12'\n" +
+	"\adeletes\x18\x06 \x01(\bR\adeletes\"Q\n" +
+	"\x14ThreadSummaryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\\\n" +
-	"\x16GlanceAtThreadResponse\x12\x14\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"[\n" +
+	"\x15ThreadSummaryResponse\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12,\n" +
-	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"D\n" +
-	"\x12ThreadBegunRequest\x12\x10\n" +
+	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"F\n" +
+	"\x14ThreadStartedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1c\n" +
-	"\tcommented\x18\x02 \x01(\bR\tcommented\"\x15\n" +
-	"\x13ThreadBegunResponse\")\n" +
+	"\tcommented\x18\x02 \x01(\bR\tcommented\"\x17\n" +
+	"\x15ThreadStartedResponse\")\n" +
 	"\x13ReviewThreadRequest\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\"\x16\n" +
 	"\x14ReviewThreadResponse\"A\n" +
@@ -1950,16 +1950,16 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
 	"\x16UnlistCommentsResponse\"\x19\n" +
 	"\x17AnnounceCommentsRequest\"\x1a\n" +
-	"\x18AnnounceCommentsResponse\"\\\n" +
-	"\x14RecallNoticesRequest\x12\x10\n" +
+	"\x18AnnounceCommentsResponse\"]\n" +
+	"\x15RetractNoticesRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x18\n" +
-	"\amembers\x18\x03 \x03(\rR\amembers\"\x17\n" +
-	"\x15RecallNoticesResponse\"D\n" +
-	"\x14RecallExpiredRequest\x12\x12\n" +
+	"\amembers\x18\x03 \x03(\rR\amembers\"\x18\n" +
+	"\x16RetractNoticesResponse\"I\n" +
+	"\x19RetractNoticesPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x17\n" +
-	"\x15RecallExpiredResponse\"\x1b\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1c\n" +
+	"\x1aRetractNoticesPageResponse\"\x1b\n" +
 	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"B\n" +
 	"\tCommented\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x12\n" +
@@ -1982,14 +1982,14 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\awidened\x18\x05 \x01(\rR\awidened:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01\"i\n" +
 	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
 	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"G\n" +
-	"\rCommentedPost:6\x9a\xb5\x182\b\x98\x04\x1a$to find the comments under the posts0\x03@\x01J\x01\x01X\x02\"o\n" +
-	"\aNoticed\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xb0\t\n" +
+	"\rCommentedPost:6\x9a\xb5\x182\b\x98\x04\x1a$to find the comments under the posts0\x03@\x01J\x01\x01X\x02\"x\n" +
+	"\x10NoticeRecipients\x12\x18\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xd7\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
-	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12l\n" +
-	"\x06Glance\x12\x1e.kith.v1.GlanceAtThreadRequest\x1a\x1f.kith.v1.GlanceAtThreadResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12N\n" +
-	"\x05Begun\x12\x1b.kith.v1.ThreadBegunRequest\x1a\x1c.kith.v1.ThreadBegunResponse\"\n" +
+	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12k\n" +
+	"\aSummary\x12\x1d.kith.v1.ThreadSummaryRequest\x1a\x1e.kith.v1.ThreadSummaryResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x01\x01\x90\x02\x01\x12Z\n" +
+	"\rThreadStarted\x12\x1d.kith.v1.ThreadStartedRequest\x1a\x1e.kith.v1.ThreadStartedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12S\n" +
 	"\x06Review\x12\x1c.kith.v1.ReviewThreadRequest\x1a\x1d.kith.v1.ReviewThreadResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
 	"\aEndPage\x12\x1a.kith.v1.EndThreadsRequest\x1a\x1b.kith.v1.EndThreadsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
@@ -1998,10 +1998,9 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\aDeleted\x12\x1e.kith.v1.CommentDeletedRequest\x1a\x1f.kith.v1.CommentDeletedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\n" +
 	"UnlistPage\x12\x1e.kith.v1.UnlistCommentsRequest\x1a\x1f.kith.v1.UnlistCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
-	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
-	"\x06Recall\x12\x1d.kith.v1.RecallNoticesRequest\x1a\x1e.kith.v1.RecallNoticesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\n" +
-	"RecallPage\x12\x1d.kith.v1.RecallExpiredRequest\x1a\x1e.kith.v1.RecallExpiredResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bAnnounce\x12 .kith.v1.AnnounceCommentsRequest\x1a!.kith.v1.AnnounceCommentsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
+	"\x0eRetractNotices\x12\x1e.kith.v1.RetractNoticesRequest\x1a\x1f.kith.v1.RetractNoticesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12k\n" +
+	"\x12RetractNoticesPage\x12\".kith.v1.RetractNoticesPageRequest\x1a#.kith.v1.RetractNoticesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_comments_comments_proto_rawDescOnce sync.Once
@@ -2018,45 +2017,45 @@ func file_actors_feature_comments_comments_proto_rawDescGZIP() []byte {
 var file_actors_feature_comments_comments_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_comments_comments_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_actors_feature_comments_comments_proto_goTypes = []any{
-	(ListCommentsRequest_Order)(0),   // 0: kith.v1.ListCommentsRequest.Order
-	(*CommentItem)(nil),              // 1: kith.v1.CommentItem
-	(*OpenThreadRequest)(nil),        // 2: kith.v1.OpenThreadRequest
-	(*OpenThreadResponse)(nil),       // 3: kith.v1.OpenThreadResponse
-	(*ListCommentsRequest)(nil),      // 4: kith.v1.ListCommentsRequest
-	(*ListCommentsResponse)(nil),     // 5: kith.v1.ListCommentsResponse
-	(*GlanceAtThreadRequest)(nil),    // 6: kith.v1.GlanceAtThreadRequest
-	(*GlanceAtThreadResponse)(nil),   // 7: kith.v1.GlanceAtThreadResponse
-	(*ThreadBegunRequest)(nil),       // 8: kith.v1.ThreadBegunRequest
-	(*ThreadBegunResponse)(nil),      // 9: kith.v1.ThreadBegunResponse
-	(*ReviewThreadRequest)(nil),      // 10: kith.v1.ReviewThreadRequest
-	(*ReviewThreadResponse)(nil),     // 11: kith.v1.ReviewThreadResponse
-	(*EndThreadsRequest)(nil),        // 12: kith.v1.EndThreadsRequest
-	(*EndThreadsResponse)(nil),       // 13: kith.v1.EndThreadsResponse
-	(*ClearThreadsRequest)(nil),      // 14: kith.v1.ClearThreadsRequest
-	(*ClearThreadsResponse)(nil),     // 15: kith.v1.ClearThreadsResponse
-	(*ClearCommentsRequest)(nil),     // 16: kith.v1.ClearCommentsRequest
-	(*ClearCommentsResponse)(nil),    // 17: kith.v1.ClearCommentsResponse
-	(*CommentDeletedRequest)(nil),    // 18: kith.v1.CommentDeletedRequest
-	(*CommentDeletedResponse)(nil),   // 19: kith.v1.CommentDeletedResponse
-	(*UnlistCommentsRequest)(nil),    // 20: kith.v1.UnlistCommentsRequest
-	(*UnlistCommentsResponse)(nil),   // 21: kith.v1.UnlistCommentsResponse
-	(*AnnounceCommentsRequest)(nil),  // 22: kith.v1.AnnounceCommentsRequest
-	(*AnnounceCommentsResponse)(nil), // 23: kith.v1.AnnounceCommentsResponse
-	(*RecallNoticesRequest)(nil),     // 24: kith.v1.RecallNoticesRequest
-	(*RecallNoticesResponse)(nil),    // 25: kith.v1.RecallNoticesResponse
-	(*RecallExpiredRequest)(nil),     // 26: kith.v1.RecallExpiredRequest
-	(*RecallExpiredResponse)(nil),    // 27: kith.v1.RecallExpiredResponse
-	(*ThreadOpened)(nil),             // 28: kith.v1.ThreadOpened
-	(*Commented)(nil),                // 29: kith.v1.Commented
-	(*Thread)(nil),                   // 30: kith.v1.Thread
-	(*Comment)(nil),                  // 31: kith.v1.Comment
-	(*ListedComment)(nil),            // 32: kith.v1.ListedComment
-	(*DiscussedPost)(nil),            // 33: kith.v1.DiscussedPost
-	(*CommentedPost)(nil),            // 34: kith.v1.CommentedPost
-	(*Noticed)(nil),                  // 35: kith.v1.Noticed
-	(*Content)(nil),                  // 36: kith.v1.Content
-	(*Forwarded)(nil),                // 37: kith.v1.Forwarded
-	(*Generated)(nil),                // 38: kith.v1.Generated
+	(ListCommentsRequest_Order)(0),     // 0: kith.v1.ListCommentsRequest.Order
+	(*CommentItem)(nil),                // 1: kith.v1.CommentItem
+	(*OpenThreadRequest)(nil),          // 2: kith.v1.OpenThreadRequest
+	(*OpenThreadResponse)(nil),         // 3: kith.v1.OpenThreadResponse
+	(*ListCommentsRequest)(nil),        // 4: kith.v1.ListCommentsRequest
+	(*ListCommentsResponse)(nil),       // 5: kith.v1.ListCommentsResponse
+	(*ThreadSummaryRequest)(nil),       // 6: kith.v1.ThreadSummaryRequest
+	(*ThreadSummaryResponse)(nil),      // 7: kith.v1.ThreadSummaryResponse
+	(*ThreadStartedRequest)(nil),       // 8: kith.v1.ThreadStartedRequest
+	(*ThreadStartedResponse)(nil),      // 9: kith.v1.ThreadStartedResponse
+	(*ReviewThreadRequest)(nil),        // 10: kith.v1.ReviewThreadRequest
+	(*ReviewThreadResponse)(nil),       // 11: kith.v1.ReviewThreadResponse
+	(*EndThreadsRequest)(nil),          // 12: kith.v1.EndThreadsRequest
+	(*EndThreadsResponse)(nil),         // 13: kith.v1.EndThreadsResponse
+	(*ClearThreadsRequest)(nil),        // 14: kith.v1.ClearThreadsRequest
+	(*ClearThreadsResponse)(nil),       // 15: kith.v1.ClearThreadsResponse
+	(*ClearCommentsRequest)(nil),       // 16: kith.v1.ClearCommentsRequest
+	(*ClearCommentsResponse)(nil),      // 17: kith.v1.ClearCommentsResponse
+	(*CommentDeletedRequest)(nil),      // 18: kith.v1.CommentDeletedRequest
+	(*CommentDeletedResponse)(nil),     // 19: kith.v1.CommentDeletedResponse
+	(*UnlistCommentsRequest)(nil),      // 20: kith.v1.UnlistCommentsRequest
+	(*UnlistCommentsResponse)(nil),     // 21: kith.v1.UnlistCommentsResponse
+	(*AnnounceCommentsRequest)(nil),    // 22: kith.v1.AnnounceCommentsRequest
+	(*AnnounceCommentsResponse)(nil),   // 23: kith.v1.AnnounceCommentsResponse
+	(*RetractNoticesRequest)(nil),      // 24: kith.v1.RetractNoticesRequest
+	(*RetractNoticesResponse)(nil),     // 25: kith.v1.RetractNoticesResponse
+	(*RetractNoticesPageRequest)(nil),  // 26: kith.v1.RetractNoticesPageRequest
+	(*RetractNoticesPageResponse)(nil), // 27: kith.v1.RetractNoticesPageResponse
+	(*ThreadOpened)(nil),               // 28: kith.v1.ThreadOpened
+	(*Commented)(nil),                  // 29: kith.v1.Commented
+	(*Thread)(nil),                     // 30: kith.v1.Thread
+	(*Comment)(nil),                    // 31: kith.v1.Comment
+	(*ListedComment)(nil),              // 32: kith.v1.ListedComment
+	(*DiscussedPost)(nil),              // 33: kith.v1.DiscussedPost
+	(*CommentedPost)(nil),              // 34: kith.v1.CommentedPost
+	(*NoticeRecipients)(nil),           // 35: kith.v1.NoticeRecipients
+	(*Content)(nil),                    // 36: kith.v1.Content
+	(*Forwarded)(nil),                  // 37: kith.v1.Forwarded
+	(*Generated)(nil),                  // 38: kith.v1.Generated
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	36, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
@@ -2064,11 +2063,11 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	38, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
 	0,  // 3: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
 	1,  // 4: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
-	1,  // 5: kith.v1.GlanceAtThreadResponse.latest:type_name -> kith.v1.CommentItem
+	1,  // 5: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
 	2,  // 6: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
 	4,  // 7: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
-	6,  // 8: kith.v1.Comments.Glance:input_type -> kith.v1.GlanceAtThreadRequest
-	8,  // 9: kith.v1.Comments.Begun:input_type -> kith.v1.ThreadBegunRequest
+	6,  // 8: kith.v1.Comments.Summary:input_type -> kith.v1.ThreadSummaryRequest
+	8,  // 9: kith.v1.Comments.ThreadStarted:input_type -> kith.v1.ThreadStartedRequest
 	10, // 10: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
 	12, // 11: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
 	14, // 12: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
@@ -2076,12 +2075,12 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	18, // 14: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
 	20, // 15: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
 	22, // 16: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	24, // 17: kith.v1.Comments.Recall:input_type -> kith.v1.RecallNoticesRequest
-	26, // 18: kith.v1.Comments.RecallPage:input_type -> kith.v1.RecallExpiredRequest
+	24, // 17: kith.v1.Comments.RetractNotices:input_type -> kith.v1.RetractNoticesRequest
+	26, // 18: kith.v1.Comments.RetractNoticesPage:input_type -> kith.v1.RetractNoticesPageRequest
 	3,  // 19: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
 	5,  // 20: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	7,  // 21: kith.v1.Comments.Glance:output_type -> kith.v1.GlanceAtThreadResponse
-	9,  // 22: kith.v1.Comments.Begun:output_type -> kith.v1.ThreadBegunResponse
+	7,  // 21: kith.v1.Comments.Summary:output_type -> kith.v1.ThreadSummaryResponse
+	9,  // 22: kith.v1.Comments.ThreadStarted:output_type -> kith.v1.ThreadStartedResponse
 	11, // 23: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
 	13, // 24: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
 	15, // 25: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
@@ -2089,8 +2088,8 @@ var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	19, // 27: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
 	21, // 28: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
 	23, // 29: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	25, // 30: kith.v1.Comments.Recall:output_type -> kith.v1.RecallNoticesResponse
-	27, // 31: kith.v1.Comments.RecallPage:output_type -> kith.v1.RecallExpiredResponse
+	25, // 30: kith.v1.Comments.RetractNotices:output_type -> kith.v1.RetractNoticesResponse
+	27, // 31: kith.v1.Comments.RetractNoticesPage:output_type -> kith.v1.RetractNoticesPageResponse
 	19, // [19:32] is the sub-list for method output_type
 	6,  // [6:19] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name

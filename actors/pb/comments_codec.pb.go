@@ -47,44 +47,44 @@ func (m *ListCommentsResponse) CloneVT() *ListCommentsResponse {
 	return ProtoClone(m).(*ListCommentsResponse)
 }
 
-func (m *GlanceAtThreadRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *GlanceAtThreadRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *GlanceAtThreadRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ThreadSummaryRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ThreadSummaryRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ThreadSummaryRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *GlanceAtThreadRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *GlanceAtThreadRequest) CloneVT() *GlanceAtThreadRequest {
-	return ProtoClone(m).(*GlanceAtThreadRequest)
+func (m *ThreadSummaryRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ThreadSummaryRequest) CloneVT() *ThreadSummaryRequest {
+	return ProtoClone(m).(*ThreadSummaryRequest)
 }
 
-func (m *GlanceAtThreadResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *GlanceAtThreadResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *GlanceAtThreadResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ThreadSummaryResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ThreadSummaryResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ThreadSummaryResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *GlanceAtThreadResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *GlanceAtThreadResponse) CloneVT() *GlanceAtThreadResponse {
-	return ProtoClone(m).(*GlanceAtThreadResponse)
+func (m *ThreadSummaryResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ThreadSummaryResponse) CloneVT() *ThreadSummaryResponse {
+	return ProtoClone(m).(*ThreadSummaryResponse)
 }
 
-func (m *ThreadBegunRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ThreadBegunRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ThreadBegunRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ThreadStartedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ThreadStartedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ThreadStartedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ThreadBegunRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ThreadBegunRequest) CloneVT() *ThreadBegunRequest {
-	return ProtoClone(m).(*ThreadBegunRequest)
+func (m *ThreadStartedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ThreadStartedRequest) CloneVT() *ThreadStartedRequest {
+	return ProtoClone(m).(*ThreadStartedRequest)
 }
 
-func (m *ThreadBegunResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ThreadBegunResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ThreadBegunResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ThreadStartedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ThreadStartedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ThreadStartedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ThreadBegunResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ThreadBegunResponse) CloneVT() *ThreadBegunResponse {
-	return ProtoClone(m).(*ThreadBegunResponse)
+func (m *ThreadStartedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ThreadStartedResponse) CloneVT() *ThreadStartedResponse {
+	return ProtoClone(m).(*ThreadStartedResponse)
 }
 
 func (m *ReviewThreadRequest) SizeVT() int                { return ProtoSize(m) }
@@ -225,44 +225,44 @@ func (m *AnnounceCommentsResponse) CloneVT() *AnnounceCommentsResponse {
 	return ProtoClone(m).(*AnnounceCommentsResponse)
 }
 
-func (m *RecallNoticesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RecallNoticesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecallNoticesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetractNoticesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RetractNoticesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetractNoticesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RecallNoticesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecallNoticesRequest) CloneVT() *RecallNoticesRequest {
-	return ProtoClone(m).(*RecallNoticesRequest)
+func (m *RetractNoticesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetractNoticesRequest) CloneVT() *RetractNoticesRequest {
+	return ProtoClone(m).(*RetractNoticesRequest)
 }
 
-func (m *RecallNoticesResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RecallNoticesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecallNoticesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetractNoticesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RetractNoticesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetractNoticesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RecallNoticesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecallNoticesResponse) CloneVT() *RecallNoticesResponse {
-	return ProtoClone(m).(*RecallNoticesResponse)
+func (m *RetractNoticesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetractNoticesResponse) CloneVT() *RetractNoticesResponse {
+	return ProtoClone(m).(*RetractNoticesResponse)
 }
 
-func (m *RecallExpiredRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RecallExpiredRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecallExpiredRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetractNoticesPageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RetractNoticesPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetractNoticesPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RecallExpiredRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecallExpiredRequest) CloneVT() *RecallExpiredRequest {
-	return ProtoClone(m).(*RecallExpiredRequest)
+func (m *RetractNoticesPageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetractNoticesPageRequest) CloneVT() *RetractNoticesPageRequest {
+	return ProtoClone(m).(*RetractNoticesPageRequest)
 }
 
-func (m *RecallExpiredResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RecallExpiredResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecallExpiredResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetractNoticesPageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RetractNoticesPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetractNoticesPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RecallExpiredResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecallExpiredResponse) CloneVT() *RecallExpiredResponse {
-	return ProtoClone(m).(*RecallExpiredResponse)
+func (m *RetractNoticesPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetractNoticesPageResponse) CloneVT() *RetractNoticesPageResponse {
+	return ProtoClone(m).(*RetractNoticesPageResponse)
 }
 
 func (m *ThreadOpened) SizeVT() int                                  { return ProtoSize(m) }
@@ -307,8 +307,10 @@ func (m *CommentedPost) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *CommentedPost) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *CommentedPost) CloneVT() *CommentedPost                      { return ProtoClone(m).(*CommentedPost) }
 
-func (m *Noticed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Noticed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Noticed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Noticed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Noticed) CloneVT() *Noticed                            { return ProtoClone(m).(*Noticed) }
+func (m *NoticeRecipients) SizeVT() int                { return ProtoSize(m) }
+func (m *NoticeRecipients) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NoticeRecipients) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NoticeRecipients) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NoticeRecipients) CloneVT() *NoticeRecipients { return ProtoClone(m).(*NoticeRecipients) }

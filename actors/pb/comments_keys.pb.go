@@ -93,21 +93,21 @@ func (CommentedPostKey) TakeFrom(b Key) (k CommentedPostKey, rest Key) {
 	return k, b
 }
 
-// NoticedKey is the key of a row of Noticed.
-type NoticedKey struct {
+// NoticeRecipientsKey is the key of a row of NoticeRecipients.
+type NoticeRecipientsKey struct {
 	Seq uint64
 }
 
 // Row says which rows have such keys.
-func (NoticedKey) Row() *Noticed { return nil }
+func (NoticeRecipientsKey) Row() *NoticeRecipients { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k NoticedKey) AppendTo(b Key) Key {
+func (k NoticeRecipientsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
 // TakeFrom splits off a leading key.
-func (NoticedKey) TakeFrom(b Key) (k NoticedKey, rest Key) {
+func (NoticeRecipientsKey) TakeFrom(b Key) (k NoticeRecipientsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
 }

@@ -547,7 +547,7 @@ func (*ForgetContactsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{10}
 }
 
-type LookForNumbersRequest struct {
+type LookUpNumbersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Numbers       []string               `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty"` // Empty: all that have not been found, in pages.
 	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`     // The last number of the previous page.
@@ -555,20 +555,20 @@ type LookForNumbersRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookForNumbersRequest) Reset() {
-	*x = LookForNumbersRequest{}
+func (x *LookUpNumbersRequest) Reset() {
+	*x = LookUpNumbersRequest{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookForNumbersRequest) String() string {
+func (x *LookUpNumbersRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookForNumbersRequest) ProtoMessage() {}
+func (*LookUpNumbersRequest) ProtoMessage() {}
 
-func (x *LookForNumbersRequest) ProtoReflect() protoreflect.Message {
+func (x *LookUpNumbersRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -580,45 +580,45 @@ func (x *LookForNumbersRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookForNumbersRequest.ProtoReflect.Descriptor instead.
-func (*LookForNumbersRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use LookUpNumbersRequest.ProtoReflect.Descriptor instead.
+func (*LookUpNumbersRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *LookForNumbersRequest) GetNumbers() []string {
+func (x *LookUpNumbersRequest) GetNumbers() []string {
 	if x != nil {
 		return x.Numbers
 	}
 	return nil
 }
 
-func (x *LookForNumbersRequest) GetAfter() string {
+func (x *LookUpNumbersRequest) GetAfter() string {
 	if x != nil {
 		return x.After
 	}
 	return ""
 }
 
-type LookForNumbersResponse struct {
+type LookUpNumbersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookForNumbersResponse) Reset() {
-	*x = LookForNumbersResponse{}
+func (x *LookUpNumbersResponse) Reset() {
+	*x = LookUpNumbersResponse{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookForNumbersResponse) String() string {
+func (x *LookUpNumbersResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookForNumbersResponse) ProtoMessage() {}
+func (*LookUpNumbersResponse) ProtoMessage() {}
 
-func (x *LookForNumbersResponse) ProtoReflect() protoreflect.Message {
+func (x *LookUpNumbersResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -630,8 +630,8 @@ func (x *LookForNumbersResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookForNumbersResponse.ProtoReflect.Descriptor instead.
-func (*LookForNumbersResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use LookUpNumbersResponse.ProtoReflect.Descriptor instead.
+func (*LookUpNumbersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{12}
 }
 
@@ -715,7 +715,7 @@ func (*ClearContactsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{14}
 }
 
-type MissContactRequest struct {
+type UnlinkContactRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`  // User number.
 	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // The last number of the page before.
@@ -723,20 +723,20 @@ type MissContactRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MissContactRequest) Reset() {
-	*x = MissContactRequest{}
+func (x *UnlinkContactRequest) Reset() {
+	*x = UnlinkContactRequest{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MissContactRequest) String() string {
+func (x *UnlinkContactRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MissContactRequest) ProtoMessage() {}
+func (*UnlinkContactRequest) ProtoMessage() {}
 
-func (x *MissContactRequest) ProtoReflect() protoreflect.Message {
+func (x *UnlinkContactRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -748,45 +748,45 @@ func (x *MissContactRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MissContactRequest.ProtoReflect.Descriptor instead.
-func (*MissContactRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UnlinkContactRequest.ProtoReflect.Descriptor instead.
+func (*UnlinkContactRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *MissContactRequest) GetUser() uint64 {
+func (x *UnlinkContactRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-func (x *MissContactRequest) GetAfter() string {
+func (x *UnlinkContactRequest) GetAfter() string {
 	if x != nil {
 		return x.After
 	}
 	return ""
 }
 
-type MissContactResponse struct {
+type UnlinkContactResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MissContactResponse) Reset() {
-	*x = MissContactResponse{}
+func (x *UnlinkContactResponse) Reset() {
+	*x = UnlinkContactResponse{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MissContactResponse) String() string {
+func (x *UnlinkContactResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MissContactResponse) ProtoMessage() {}
+func (*UnlinkContactResponse) ProtoMessage() {}
 
-func (x *MissContactResponse) ProtoReflect() protoreflect.Message {
+func (x *UnlinkContactResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -798,8 +798,8 @@ func (x *MissContactResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MissContactResponse.ProtoReflect.Descriptor instead.
-func (*MissContactResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UnlinkContactResponse.ProtoReflect.Descriptor instead.
+func (*UnlinkContactResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
 }
 
@@ -995,7 +995,7 @@ func (x *MayFindNumberResponse) GetYes() bool {
 	return false
 }
 
-type HoldNumberRequest struct {
+type ClaimNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1004,20 +1004,20 @@ type HoldNumberRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldNumberRequest) Reset() {
-	*x = HoldNumberRequest{}
+func (x *ClaimNumberRequest) Reset() {
+	*x = ClaimNumberRequest{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldNumberRequest) String() string {
+func (x *ClaimNumberRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldNumberRequest) ProtoMessage() {}
+func (*ClaimNumberRequest) ProtoMessage() {}
 
-func (x *HoldNumberRequest) ProtoReflect() protoreflect.Message {
+func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1029,52 +1029,52 @@ func (x *HoldNumberRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldNumberRequest.ProtoReflect.Descriptor instead.
-func (*HoldNumberRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimNumberRequest.ProtoReflect.Descriptor instead.
+func (*ClaimNumberRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *HoldNumberRequest) GetNumber() string {
+func (x *ClaimNumberRequest) GetNumber() string {
 	if x != nil {
 		return x.Number
 	}
 	return ""
 }
 
-func (x *HoldNumberRequest) GetUserId() string {
+func (x *ClaimNumberRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *HoldNumberRequest) GetIssuedAt() int64 {
+func (x *ClaimNumberRequest) GetIssuedAt() int64 {
 	if x != nil {
 		return x.IssuedAt
 	}
 	return 0
 }
 
-type HoldNumberResponse struct {
+type ClaimNumberResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldNumberResponse) Reset() {
-	*x = HoldNumberResponse{}
+func (x *ClaimNumberResponse) Reset() {
+	*x = ClaimNumberResponse{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldNumberResponse) String() string {
+func (x *ClaimNumberResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldNumberResponse) ProtoMessage() {}
+func (*ClaimNumberResponse) ProtoMessage() {}
 
-func (x *HoldNumberResponse) ProtoReflect() protoreflect.Message {
+func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1086,12 +1086,12 @@ func (x *HoldNumberResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldNumberResponse.ProtoReflect.Descriptor instead.
-func (*HoldNumberResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimNumberResponse.ProtoReflect.Descriptor instead.
+func (*ClaimNumberResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
 }
 
-type LoseNumberRequest struct {
+type NumberLostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
 	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the token with which the user has proved it.
@@ -1099,20 +1099,20 @@ type LoseNumberRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LoseNumberRequest) Reset() {
-	*x = LoseNumberRequest{}
+func (x *NumberLostRequest) Reset() {
+	*x = NumberLostRequest{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LoseNumberRequest) String() string {
+func (x *NumberLostRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LoseNumberRequest) ProtoMessage() {}
+func (*NumberLostRequest) ProtoMessage() {}
 
-func (x *LoseNumberRequest) ProtoReflect() protoreflect.Message {
+func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1124,45 +1124,45 @@ func (x *LoseNumberRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LoseNumberRequest.ProtoReflect.Descriptor instead.
-func (*LoseNumberRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NumberLostRequest.ProtoReflect.Descriptor instead.
+func (*NumberLostRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *LoseNumberRequest) GetNumber() string {
+func (x *NumberLostRequest) GetNumber() string {
 	if x != nil {
 		return x.Number
 	}
 	return ""
 }
 
-func (x *LoseNumberRequest) GetIssuedAt() int64 {
+func (x *NumberLostRequest) GetIssuedAt() int64 {
 	if x != nil {
 		return x.IssuedAt
 	}
 	return 0
 }
 
-type LoseNumberResponse struct {
+type NumberLostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LoseNumberResponse) Reset() {
-	*x = LoseNumberResponse{}
+func (x *NumberLostResponse) Reset() {
+	*x = NumberLostResponse{}
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LoseNumberResponse) String() string {
+func (x *NumberLostResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LoseNumberResponse) ProtoMessage() {}
+func (*NumberLostResponse) ProtoMessage() {}
 
-func (x *LoseNumberResponse) ProtoReflect() protoreflect.Message {
+func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1174,8 +1174,8 @@ func (x *LoseNumberResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LoseNumberResponse.ProtoReflect.Descriptor instead.
-func (*LoseNumberResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NumberLostResponse.ProtoReflect.Descriptor instead.
+func (*NumberLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
 }
 
@@ -1530,18 +1530,18 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x15ForgetContactsRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x18\n" +
-	"\x16ForgetContactsResponse\"G\n" +
-	"\x15LookForNumbersRequest\x12\x18\n" +
+	"\x16ForgetContactsResponse\"F\n" +
+	"\x14LookUpNumbersRequest\x12\x18\n" +
 	"\anumbers\x18\x01 \x03(\tR\anumbers\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"\x18\n" +
-	"\x16LookForNumbersResponse\",\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"\x17\n" +
+	"\x15LookUpNumbersResponse\",\n" +
 	"\x14ClearContactsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x17\n" +
-	"\x15ClearContactsResponse\">\n" +
-	"\x12MissContactRequest\x12\x12\n" +
+	"\x15ClearContactsResponse\"@\n" +
+	"\x14UnlinkContactRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"\x15\n" +
-	"\x13MissContactResponse\"J\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"\x17\n" +
+	"\x15UnlinkContactResponse\"J\n" +
 	"\x11FindNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1d\n" +
 	"\n" +
@@ -1553,16 +1553,16 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\n" +
 	"own_number\x18\x02 \x01(\tR\townNumber\")\n" +
 	"\x15MayFindNumberResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"a\n" +
-	"\x11HoldNumberRequest\x12\x16\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"b\n" +
+	"\x12ClaimNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1b\n" +
-	"\tissued_at\x18\x03 \x01(\x03R\bissuedAt\"\x14\n" +
-	"\x12HoldNumberResponse\"H\n" +
-	"\x11LoseNumberRequest\x12\x16\n" +
+	"\tissued_at\x18\x03 \x01(\x03R\bissuedAt\"\x15\n" +
+	"\x13ClaimNumberResponse\"H\n" +
+	"\x11NumberLostRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1b\n" +
 	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt\"\x14\n" +
-	"\x12LoseNumberResponse\"6\n" +
+	"\x12NumberLostResponse\"6\n" +
 	"\x0eContactChanged\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x90\x02\x10\x02\x18\x01\"\x9b\x02\n" +
 	"\vContactBook\x12\x1a\n" +
@@ -1584,7 +1584,7 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05spent\x18\x04 \x01(\bR\x05spent:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x80\b\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x95\b\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +
@@ -1593,15 +1593,16 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x06Import\x12\x1e.kith.v1.ImportContactsRequest\x1a\x1f.kith.v1.ImportContactsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
 	"\x06Forget\x12\x1e.kith.v1.ForgetContactsRequest\x1a\x1f.kith.v1.ForgetContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12S\n" +
-	"\x04Look\x12\x1e.kith.v1.LookForNumbersRequest\x1a\x1f.kith.v1.LookForNumbersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12O\n" +
-	"\x04Miss\x12\x1b.kith.v1.MissContactRequest\x1a\x1c.kith.v1.MissContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
+	"\x06LookUp\x12\x1d.kith.v1.LookUpNumbersRequest\x1a\x1e.kith.v1.LookUpNumbersResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
+	"\x06Unlink\x12\x1d.kith.v1.UnlinkContactRequest\x1a\x1e.kith.v1.UnlinkContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\x05Clear\x12\x1d.kith.v1.ClearContactsRequest\x1a\x1e.kith.v1.ClearContactsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
 	"\x04Find\x12\x1a.kith.v1.FindNumberRequest\x1a\x1b.kith.v1.FindNumberResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x90\x02\x01\x12`\n" +
-	"\aMayFind\x12\x1d.kith.v1.MayFindNumberRequest\x1a\x1e.kith.v1.MayFindNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Hold\x12\x1a.kith.v1.HoldNumberRequest\x1a\x1b.kith.v1.HoldNumberResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x12K\n" +
-	"\x04Lose\x12\x1a.kith.v1.LoseNumberRequest\x1a\x1b.kith.v1.LoseNumberResponse\"\n" +
+	"\aMayFind\x12\x1d.kith.v1.MayFindNumberRequest\x1a\x1e.kith.v1.MayFindNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\vClaimNumber\x12\x1b.kith.v1.ClaimNumberRequest\x1a\x1c.kith.v1.ClaimNumberResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x12Q\n" +
+	"\n" +
+	"NumberLost\x12\x1a.kith.v1.NumberLostRequest\x1a\x1b.kith.v1.NumberLostResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1629,20 +1630,20 @@ var file_actors_feature_contacts_contacts_proto_goTypes = []any{
 	(*ImportContactsResponse)(nil), // 8: kith.v1.ImportContactsResponse
 	(*ForgetContactsRequest)(nil),  // 9: kith.v1.ForgetContactsRequest
 	(*ForgetContactsResponse)(nil), // 10: kith.v1.ForgetContactsResponse
-	(*LookForNumbersRequest)(nil),  // 11: kith.v1.LookForNumbersRequest
-	(*LookForNumbersResponse)(nil), // 12: kith.v1.LookForNumbersResponse
+	(*LookUpNumbersRequest)(nil),   // 11: kith.v1.LookUpNumbersRequest
+	(*LookUpNumbersResponse)(nil),  // 12: kith.v1.LookUpNumbersResponse
 	(*ClearContactsRequest)(nil),   // 13: kith.v1.ClearContactsRequest
 	(*ClearContactsResponse)(nil),  // 14: kith.v1.ClearContactsResponse
-	(*MissContactRequest)(nil),     // 15: kith.v1.MissContactRequest
-	(*MissContactResponse)(nil),    // 16: kith.v1.MissContactResponse
+	(*UnlinkContactRequest)(nil),   // 15: kith.v1.UnlinkContactRequest
+	(*UnlinkContactResponse)(nil),  // 16: kith.v1.UnlinkContactResponse
 	(*FindNumberRequest)(nil),      // 17: kith.v1.FindNumberRequest
 	(*FindNumberResponse)(nil),     // 18: kith.v1.FindNumberResponse
 	(*MayFindNumberRequest)(nil),   // 19: kith.v1.MayFindNumberRequest
 	(*MayFindNumberResponse)(nil),  // 20: kith.v1.MayFindNumberResponse
-	(*HoldNumberRequest)(nil),      // 21: kith.v1.HoldNumberRequest
-	(*HoldNumberResponse)(nil),     // 22: kith.v1.HoldNumberResponse
-	(*LoseNumberRequest)(nil),      // 23: kith.v1.LoseNumberRequest
-	(*LoseNumberResponse)(nil),     // 24: kith.v1.LoseNumberResponse
+	(*ClaimNumberRequest)(nil),     // 21: kith.v1.ClaimNumberRequest
+	(*ClaimNumberResponse)(nil),    // 22: kith.v1.ClaimNumberResponse
+	(*NumberLostRequest)(nil),      // 23: kith.v1.NumberLostRequest
+	(*NumberLostResponse)(nil),     // 24: kith.v1.NumberLostResponse
 	(*ContactChanged)(nil),         // 25: kith.v1.ContactChanged
 	(*ContactBook)(nil),            // 26: kith.v1.ContactBook
 	(*OwnNumber)(nil),              // 27: kith.v1.OwnNumber
@@ -1658,25 +1659,25 @@ var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
 	4,  // 4: kith.v1.Contacts.List:input_type -> kith.v1.ListContactsRequest
 	6,  // 5: kith.v1.Contacts.Import:input_type -> kith.v1.ImportContactsRequest
 	9,  // 6: kith.v1.Contacts.Forget:input_type -> kith.v1.ForgetContactsRequest
-	11, // 7: kith.v1.Contacts.Look:input_type -> kith.v1.LookForNumbersRequest
-	15, // 8: kith.v1.Contacts.Miss:input_type -> kith.v1.MissContactRequest
+	11, // 7: kith.v1.Contacts.LookUp:input_type -> kith.v1.LookUpNumbersRequest
+	15, // 8: kith.v1.Contacts.Unlink:input_type -> kith.v1.UnlinkContactRequest
 	13, // 9: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
 	17, // 10: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
 	19, // 11: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
-	21, // 12: kith.v1.Contacts.Hold:input_type -> kith.v1.HoldNumberRequest
-	23, // 13: kith.v1.Contacts.Lose:input_type -> kith.v1.LoseNumberRequest
+	21, // 12: kith.v1.Contacts.ClaimNumber:input_type -> kith.v1.ClaimNumberRequest
+	23, // 13: kith.v1.Contacts.NumberLost:input_type -> kith.v1.NumberLostRequest
 	1,  // 14: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
 	3,  // 15: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
 	5,  // 16: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
 	8,  // 17: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
 	10, // 18: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
-	12, // 19: kith.v1.Contacts.Look:output_type -> kith.v1.LookForNumbersResponse
-	16, // 20: kith.v1.Contacts.Miss:output_type -> kith.v1.MissContactResponse
+	12, // 19: kith.v1.Contacts.LookUp:output_type -> kith.v1.LookUpNumbersResponse
+	16, // 20: kith.v1.Contacts.Unlink:output_type -> kith.v1.UnlinkContactResponse
 	14, // 21: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
 	18, // 22: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
 	20, // 23: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
-	22, // 24: kith.v1.Contacts.Hold:output_type -> kith.v1.HoldNumberResponse
-	24, // 25: kith.v1.Contacts.Lose:output_type -> kith.v1.LoseNumberResponse
+	22, // 24: kith.v1.Contacts.ClaimNumber:output_type -> kith.v1.ClaimNumberResponse
+	24, // 25: kith.v1.Contacts.NumberLost:output_type -> kith.v1.NumberLostResponse
 	14, // [14:26] is the sub-list for method output_type
 	2,  // [2:14] is the sub-list for method input_type
 	2,  // [2:2] is the sub-list for extension type_name

@@ -109,24 +109,24 @@ func (m *ForgetContactsResponse) CloneVT() *ForgetContactsResponse {
 	return ProtoClone(m).(*ForgetContactsResponse)
 }
 
-func (m *LookForNumbersRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LookForNumbersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookForNumbersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LookUpNumbersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LookUpNumbersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LookUpNumbersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookForNumbersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookForNumbersRequest) CloneVT() *LookForNumbersRequest {
-	return ProtoClone(m).(*LookForNumbersRequest)
+func (m *LookUpNumbersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LookUpNumbersRequest) CloneVT() *LookUpNumbersRequest {
+	return ProtoClone(m).(*LookUpNumbersRequest)
 }
 
-func (m *LookForNumbersResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LookForNumbersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookForNumbersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LookUpNumbersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LookUpNumbersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LookUpNumbersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookForNumbersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookForNumbersResponse) CloneVT() *LookForNumbersResponse {
-	return ProtoClone(m).(*LookForNumbersResponse)
+func (m *LookUpNumbersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LookUpNumbersResponse) CloneVT() *LookUpNumbersResponse {
+	return ProtoClone(m).(*LookUpNumbersResponse)
 }
 
 func (m *ClearContactsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -149,24 +149,24 @@ func (m *ClearContactsResponse) CloneVT() *ClearContactsResponse {
 	return ProtoClone(m).(*ClearContactsResponse)
 }
 
-func (m *MissContactRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *MissContactRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *MissContactRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UnlinkContactRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UnlinkContactRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UnlinkContactRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *MissContactRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *MissContactRequest) CloneVT() *MissContactRequest {
-	return ProtoClone(m).(*MissContactRequest)
+func (m *UnlinkContactRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UnlinkContactRequest) CloneVT() *UnlinkContactRequest {
+	return ProtoClone(m).(*UnlinkContactRequest)
 }
 
-func (m *MissContactResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *MissContactResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *MissContactResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UnlinkContactResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UnlinkContactResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UnlinkContactResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *MissContactResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *MissContactResponse) CloneVT() *MissContactResponse {
-	return ProtoClone(m).(*MissContactResponse)
+func (m *UnlinkContactResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UnlinkContactResponse) CloneVT() *UnlinkContactResponse {
+	return ProtoClone(m).(*UnlinkContactResponse)
 }
 
 func (m *FindNumberRequest) SizeVT() int                { return ProtoSize(m) }
@@ -207,40 +207,42 @@ func (m *MayFindNumberResponse) CloneVT() *MayFindNumberResponse {
 	return ProtoClone(m).(*MayFindNumberResponse)
 }
 
-func (m *HoldNumberRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldNumberRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldNumberRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimNumberRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimNumberRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimNumberRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *HoldNumberRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *HoldNumberRequest) CloneVT() *HoldNumberRequest { return ProtoClone(m).(*HoldNumberRequest) }
-
-func (m *HoldNumberResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldNumberResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldNumberResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *HoldNumberResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *HoldNumberResponse) CloneVT() *HoldNumberResponse {
-	return ProtoClone(m).(*HoldNumberResponse)
+func (m *ClaimNumberRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimNumberRequest) CloneVT() *ClaimNumberRequest {
+	return ProtoClone(m).(*ClaimNumberRequest)
 }
 
-func (m *LoseNumberRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LoseNumberRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LoseNumberRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimNumberResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimNumberResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimNumberResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LoseNumberRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *LoseNumberRequest) CloneVT() *LoseNumberRequest { return ProtoClone(m).(*LoseNumberRequest) }
+func (m *ClaimNumberResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimNumberResponse) CloneVT() *ClaimNumberResponse {
+	return ProtoClone(m).(*ClaimNumberResponse)
+}
 
-func (m *LoseNumberResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LoseNumberResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LoseNumberResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NumberLostRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NumberLostRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NumberLostRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LoseNumberResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LoseNumberResponse) CloneVT() *LoseNumberResponse {
-	return ProtoClone(m).(*LoseNumberResponse)
+func (m *NumberLostRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *NumberLostRequest) CloneVT() *NumberLostRequest { return ProtoClone(m).(*NumberLostRequest) }
+
+func (m *NumberLostResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NumberLostResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NumberLostResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NumberLostResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NumberLostResponse) CloneVT() *NumberLostResponse {
+	return ProtoClone(m).(*NumberLostResponse)
 }
 
 func (m *ContactChanged) SizeVT() int                { return ProtoSize(m) }

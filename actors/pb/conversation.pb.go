@@ -186,8 +186,8 @@ type Right_Kind int32
 const (
 	Right_KIND_UNSPECIFIED Right_Kind = 0
 	Right_SEND             Right_Kind = 1 // Messages, or posts. The next six are of no use without it, except in comments.
-	Right_SEND_PICTURES    Right_Kind = 2 // Also stickers.
-	Right_SEND_FILMS       Right_Kind = 3
+	Right_SEND_IMAGES      Right_Kind = 2 // Also stickers.
+	Right_SEND_VIDEOS      Right_Kind = 3
 	Right_SEND_VOICE       Right_Kind = 4
 	Right_SEND_FILES       Right_Kind = 5
 	Right_SEND_POLLS       Right_Kind = 6
@@ -207,7 +207,7 @@ const (
 	Right_MANAGE_ROLES    Right_Kind = 19
 	// Every member has the following rights, unless they are withheld.
 	Right_ORGANISE      Right_Kind = 20 // Announce meetups. It is of no use without SEND.
-	Right_ADD_TO_ALBUMS Right_Kind = 21 // It is of no use without SEND_PICTURES or SEND_FILMS.
+	Right_ADD_TO_ALBUMS Right_Kind = 21 // It is of no use without SEND_IMAGES or SEND_VIDEOS.
 )
 
 // Enum value maps for Right_Kind.
@@ -215,8 +215,8 @@ var (
 	Right_Kind_name = map[int32]string{
 		0:  "KIND_UNSPECIFIED",
 		1:  "SEND",
-		2:  "SEND_PICTURES",
-		3:  "SEND_FILMS",
+		2:  "SEND_IMAGES",
+		3:  "SEND_VIDEOS",
 		4:  "SEND_VOICE",
 		5:  "SEND_FILES",
 		6:  "SEND_POLLS",
@@ -239,8 +239,8 @@ var (
 	Right_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
 		"SEND":             1,
-		"SEND_PICTURES":    2,
-		"SEND_FILMS":       3,
+		"SEND_IMAGES":      2,
+		"SEND_VIDEOS":      3,
 		"SEND_VOICE":       4,
 		"SEND_FILES":       5,
 		"SEND_POLLS":       6,
@@ -1033,29 +1033,29 @@ func (x *Member) GetCleared() uint64 {
 	return 0
 }
 
-// Present marks a current member. Rows of former members stay only in Member. The audience of
+// CurrentMember marks a current member. Rows of former members stay only in Member. The audience of
 // an event is read from this table, so that former members do not make it slower.
-type Present struct {
+type CurrentMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"` // They may read everything from this seq on.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Present) Reset() {
-	*x = Present{}
+func (x *CurrentMember) Reset() {
+	*x = CurrentMember{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Present) String() string {
+func (x *CurrentMember) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Present) ProtoMessage() {}
+func (*CurrentMember) ProtoMessage() {}
 
-func (x *Present) ProtoReflect() protoreflect.Message {
+func (x *CurrentMember) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1067,12 +1067,12 @@ func (x *Present) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Present.ProtoReflect.Descriptor instead.
-func (*Present) Descriptor() ([]byte, []int) {
+// Deprecated: Use CurrentMember.ProtoReflect.Descriptor instead.
+func (*CurrentMember) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *Present) GetFrom() uint64 {
+func (x *CurrentMember) GetFrom() uint64 {
 	if x != nil {
 		return x.From
 	}
@@ -1205,10 +1205,10 @@ type Conversation struct {
 	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
 	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
 	Silent            uint32                  `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
-	WishedAt          []uint64                `protobuf:"varint,24,rep,packed,name=wished_at,json=wishedAt,proto3" json:"wished_at,omitempty"`                       // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
+	ProtectedSeqs     []uint64                `protobuf:"varint,24,rep,packed,name=protected_seqs,json=protectedSeqs,proto3" json:"protected_seqs,omitempty"`        // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
 	AutoDeleteSeconds uint32                  `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // After which new messages delete themselves; 0: never.
 	Roles             []*CustomRole           `protobuf:"bytes,26,rep,name=roles,proto3" json:"roles,omitempty"`
-	Under             uint64                  `protobuf:"varint,27,opt,name=under,proto3" json:"under,omitempty"`                                                // Id of the tribe to which a group belongs, or of the tribe or page with the post of a thread; 0: none.
+	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                          // Id of the tribe to which a group belongs, or of the tribe or page with the post of a thread; 0: none.
 	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // Only of a thread: seq of its post.
 	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Only of a tribe.
 	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Only of a tribe: it was dissolved, and can be read and moderated until its days of grace are over.
@@ -1405,9 +1405,9 @@ func (x *Conversation) GetSilent() uint32 {
 	return 0
 }
 
-func (x *Conversation) GetWishedAt() []uint64 {
+func (x *Conversation) GetProtectedSeqs() []uint64 {
 	if x != nil {
-		return x.WishedAt
+		return x.ProtectedSeqs
 	}
 	return nil
 }
@@ -1426,9 +1426,9 @@ func (x *Conversation) GetRoles() []*CustomRole {
 	return nil
 }
 
-func (x *Conversation) GetUnder() uint64 {
+func (x *Conversation) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
@@ -1491,7 +1491,7 @@ type Permissions struct {
 	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Name and announcement. Default ADMIN.
 	// Pin messages. Default ADMIN; in a direct conversation, both people may pin.
 	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
-	// Rights from SEND_PICTURES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
+	// Rights from SEND_IMAGES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
 	// In a change, an empty list leaves them as they are.
 	Withheld      []Right_Kind `protobuf:"varint,5,rep,packed,name=withheld,proto3,enum=kith.v1.Right_Kind" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1563,27 +1563,27 @@ func (x *Permissions) GetWithheld() []Right_Kind {
 	return nil
 }
 
-// A Hidden row marks a message that one member deleted for themselves.
-type Hidden struct {
+// A HiddenMessage row marks a message that one member deleted for themselves.
+type HiddenMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Hidden) Reset() {
-	*x = Hidden{}
+func (x *HiddenMessage) Reset() {
+	*x = HiddenMessage{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Hidden) String() string {
+func (x *HiddenMessage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Hidden) ProtoMessage() {}
+func (*HiddenMessage) ProtoMessage() {}
 
-func (x *Hidden) ProtoReflect() protoreflect.Message {
+func (x *HiddenMessage) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1595,8 +1595,8 @@ func (x *Hidden) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Hidden.ProtoReflect.Descriptor instead.
-func (*Hidden) Descriptor() ([]byte, []int) {
+// Deprecated: Use HiddenMessage.ProtoReflect.Descriptor instead.
+func (*HiddenMessage) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{14}
 }
 
@@ -1605,7 +1605,7 @@ func (*Hidden) Descriptor() ([]byte, []int) {
 type HiddenCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       uint32                 `protobuf:"varint,1,opt,name=members,proto3" json:"members,omitempty"`
-	LetGo         bool                   `protobuf:"varint,2,opt,name=let_go,json=letGo,proto3" json:"let_go,omitempty"` // The message was erased for this reason; nobody revoked it.
+	ErasedByAll   bool                   `protobuf:"varint,2,opt,name=erased_by_all,json=erasedByAll,proto3" json:"erased_by_all,omitempty"` // The message was erased for this reason; nobody revoked it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1647,40 +1647,40 @@ func (x *HiddenCount) GetMembers() uint32 {
 	return 0
 }
 
-func (x *HiddenCount) GetLetGo() bool {
+func (x *HiddenCount) GetErasedByAll() bool {
 	if x != nil {
-		return x.LetGo
+		return x.ErasedByAll
 	}
 	return false
 }
 
-// A Marked row is a set of messages, identified by their ordinals, in blocks of 1,024: bit i
+// A MessageBitmap row is a set of messages, identified by their ordinals, in blocks of 1,024: bit i
 // of block b is the message with the ordinal 1,024·b + i. Trailing zero bytes are left out.
 // Unread messages are counted from these sets, without reading any message. The marks of
 // member 0 apply to everybody. Mark 1: the message was deleted, for everybody or for the
 // member. Mark 2: it mentions the member. Blocks that a member has read completely are
 // deleted.
-type Marked struct {
+type MessageBitmap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bits          []byte                 `protobuf:"bytes,1,opt,name=bits,proto3" json:"bits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Marked) Reset() {
-	*x = Marked{}
+func (x *MessageBitmap) Reset() {
+	*x = MessageBitmap{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Marked) String() string {
+func (x *MessageBitmap) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Marked) ProtoMessage() {}
+func (*MessageBitmap) ProtoMessage() {}
 
-func (x *Marked) ProtoReflect() protoreflect.Message {
+func (x *MessageBitmap) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1692,21 +1692,21 @@ func (x *Marked) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Marked.ProtoReflect.Descriptor instead.
-func (*Marked) Descriptor() ([]byte, []int) {
+// Deprecated: Use MessageBitmap.ProtoReflect.Descriptor instead.
+func (*MessageBitmap) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *Marked) GetBits() []byte {
+func (x *MessageBitmap) GetBits() []byte {
 	if x != nil {
 		return x.Bits
 	}
 	return nil
 }
 
-// Expired contains the last message that was deleted because its retention time has ended. All
+// ExpiryWatermark contains the last message that was deleted because its retention time has ended. All
 // messages before it were deleted too.
-type Expired struct {
+type ExpiryWatermark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	Ordinal       uint64                 `protobuf:"varint,2,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
@@ -1714,20 +1714,20 @@ type Expired struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Expired) Reset() {
-	*x = Expired{}
+func (x *ExpiryWatermark) Reset() {
+	*x = ExpiryWatermark{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Expired) String() string {
+func (x *ExpiryWatermark) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Expired) ProtoMessage() {}
+func (*ExpiryWatermark) ProtoMessage() {}
 
-func (x *Expired) ProtoReflect() protoreflect.Message {
+func (x *ExpiryWatermark) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1739,49 +1739,49 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Expired.ProtoReflect.Descriptor instead.
-func (*Expired) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpiryWatermark.ProtoReflect.Descriptor instead.
+func (*ExpiryWatermark) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *Expired) GetSeq() uint64 {
+func (x *ExpiryWatermark) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Expired) GetOrdinal() uint64 {
+func (x *ExpiryWatermark) GetOrdinal() uint64 {
 	if x != nil {
 		return x.Ordinal
 	}
 	return 0
 }
 
-// HiddenLately contains the messages that a member deleted for themselves in one request. The
+// RecentlyHidden contains the messages that a member deleted for themselves in one request. The
 // latest few rows are kept, to inform the member's other devices.
-type HiddenLately struct {
+type RecentlyHidden struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stamp         uint64                 `protobuf:"fixed64,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	Seqs          []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HiddenLately) Reset() {
-	*x = HiddenLately{}
+func (x *RecentlyHidden) Reset() {
+	*x = RecentlyHidden{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HiddenLately) String() string {
+func (x *RecentlyHidden) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HiddenLately) ProtoMessage() {}
+func (*RecentlyHidden) ProtoMessage() {}
 
-func (x *HiddenLately) ProtoReflect() protoreflect.Message {
+func (x *RecentlyHidden) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1793,19 +1793,19 @@ func (x *HiddenLately) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HiddenLately.ProtoReflect.Descriptor instead.
-func (*HiddenLately) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecentlyHidden.ProtoReflect.Descriptor instead.
+func (*RecentlyHidden) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *HiddenLately) GetStamp() uint64 {
+func (x *RecentlyHidden) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
 
-func (x *HiddenLately) GetSeqs() []uint64 {
+func (x *RecentlyHidden) GetSeqs() []uint64 {
 	if x != nil {
 		return x.Seqs
 	}
@@ -1816,14 +1816,13 @@ var File_actors_conversation_conversation_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xdf\x02\n" +
-	"\x05Right\"\xd5\x02\n" +
+	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xde\x02\n" +
+	"\x05Right\"\xd4\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
-	"\x04SEND\x10\x01\x12\x11\n" +
-	"\rSEND_PICTURES\x10\x02\x12\x0e\n" +
-	"\n" +
-	"SEND_FILMS\x10\x03\x12\x0e\n" +
+	"\x04SEND\x10\x01\x12\x0f\n" +
+	"\vSEND_IMAGES\x10\x02\x12\x0f\n" +
+	"\vSEND_VIDEOS\x10\x03\x12\x0e\n" +
 	"\n" +
 	"SEND_VOICE\x10\x04\x12\x0e\n" +
 	"\n" +
@@ -1895,14 +1894,14 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\flapsed_roles\x18\x0e \x03(\rB\x04\xb0\xb5\x18\x01R\vlapsedRoles\x12\x14\n" +
 	"\x05title\x18\x0f \x01(\tR\x05title\x12\x18\n" +
 	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1e\n" +
-	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"i\n" +
-	"\aPresent\x12\x12\n" +
+	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"o\n" +
+	"\rCurrentMember\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
 	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xdf\n" +
+	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf0\n" +
 	"\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
@@ -1932,11 +1931,11 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x06erased\x18\x13 \x01(\rR\x06erased\x12\x17\n" +
 	"\apage_of\x18\x14 \x01(\tR\x06pageOf\x12\x16\n" +
 	"\x06begins\x18\x15 \x01(\x04R\x06begins\x12\x16\n" +
-	"\x06silent\x18\x16 \x01(\rR\x06silent\x12\x1b\n" +
-	"\twished_at\x18\x18 \x03(\x04R\bwishedAt\x12.\n" +
+	"\x06silent\x18\x16 \x01(\rR\x06silent\x12%\n" +
+	"\x0eprotected_seqs\x18\x18 \x03(\x04R\rprotectedSeqs\x12.\n" +
 	"\x13auto_delete_seconds\x18\x19 \x01(\rR\x11autoDeleteSeconds\x12)\n" +
-	"\x05roles\x18\x1a \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12\x14\n" +
-	"\x05under\x18\x1b \x01(\x04R\x05under\x12\x12\n" +
+	"\x05roles\x18\x1a \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12\x1b\n" +
+	"\tparent_id\x18\x1b \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\x1c \x01(\x04R\x04post\x12@\n" +
 	"\n" +
 	"visibility\x18\x1d \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
@@ -1974,18 +1973,18 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\vchange_info\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\n" +
 	"changeInfo\x12\x1f\n" +
 	"\x03pin\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x03pin\x12/\n" +
-	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"m\n" +
-	"\x06Hidden:c\x9a\xb5\x18_\b\x13\x1a6to keep from a person what they deleted for themselves*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\x9b\x01\n" +
+	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"t\n" +
+	"\rHiddenMessage:c\x9a\xb5\x18_\b\x13\x1a6to keep from a person what they deleted for themselves*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\xa8\x01\n" +
 	"\vHiddenCount\x12\x18\n" +
-	"\amembers\x18\x01 \x01(\rR\amembers\x12\x15\n" +
-	"\x06let_go\x18\x02 \x01(\bR\x05letGo:[\x9a\xb5\x18W\b\x15\x1aJto erase what everybody has deleted, and to join no text that somebody has0\x03@\x01J\x01\x01X\x02\"]\n" +
-	"\x06Marked\x12\x12\n" +
-	"\x04bits\x18\x01 \x01(\fR\x04bits:?\x9a\xb5\x18;\b\x17\x1a\x17to count what is unread0\x01@\x01J\x03\x02\a\x06R\x06memberR\x04markR\x05blockX\x01\"\\\n" +
-	"\aExpired\x12\x10\n" +
+	"\amembers\x18\x01 \x01(\rR\amembers\x12\"\n" +
+	"\rerased_by_all\x18\x02 \x01(\bR\verasedByAll:[\x9a\xb5\x18W\b\x15\x1aJto erase what everybody has deleted, and to join no text that somebody has0\x03@\x01J\x01\x01X\x02\"d\n" +
+	"\rMessageBitmap\x12\x12\n" +
+	"\x04bits\x18\x01 \x01(\fR\x04bits:?\x9a\xb5\x18;\b\x17\x1a\x17to count what is unread0\x01@\x01J\x03\x02\a\x06R\x06memberR\x04markR\x05blockX\x01\"d\n" +
+	"\x0fExpiryWatermark\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
-	"\aordinal\x18\x02 \x01(\x04R\aordinal:%\x9a\xb5\x18!\b\x18\x1a\x17to count what is unread0\x03@\x01X\x01\"\xa4\x01\n" +
-	"\fHiddenLately\x12\x14\n" +
-	"\x05stamp\x18\x01 \x01(\x06R\x05stamp\x12\x12\n" +
+	"\aordinal\x18\x02 \x01(\x04R\aordinal:%\x9a\xb5\x18!\b\x18\x1a\x17to count what is unread0\x03@\x01X\x01\"\xac\x01\n" +
+	"\x0eRecentlyHidden\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x06R\brevision\x12\x12\n" +
 	"\x04seqs\x18\x02 \x03(\x04R\x04seqs:j\x9a\xb5\x18f\b\x19\x1aHto tell a person's other devices what that person deleted for themselves0\x018\x01@\x01J\x02\x02\aR\x06memberR\x04timeX\x01*>\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\n" +
@@ -2036,16 +2035,16 @@ var file_actors_conversation_conversation_proto_goTypes = []any{
 	(*BecameLarge)(nil),          // 13: kith.v1.BecameLarge
 	(*Interval)(nil),             // 14: kith.v1.Interval
 	(*Member)(nil),               // 15: kith.v1.Member
-	(*Present)(nil),              // 16: kith.v1.Present
+	(*CurrentMember)(nil),        // 16: kith.v1.CurrentMember
 	(*Staff)(nil),                // 17: kith.v1.Staff
 	(*MemberNumber)(nil),         // 18: kith.v1.MemberNumber
 	(*Conversation)(nil),         // 19: kith.v1.Conversation
 	(*Permissions)(nil),          // 20: kith.v1.Permissions
-	(*Hidden)(nil),               // 21: kith.v1.Hidden
+	(*HiddenMessage)(nil),        // 21: kith.v1.HiddenMessage
 	(*HiddenCount)(nil),          // 22: kith.v1.HiddenCount
-	(*Marked)(nil),               // 23: kith.v1.Marked
-	(*Expired)(nil),              // 24: kith.v1.Expired
-	(*HiddenLately)(nil),         // 25: kith.v1.HiddenLately
+	(*MessageBitmap)(nil),        // 23: kith.v1.MessageBitmap
+	(*ExpiryWatermark)(nil),      // 24: kith.v1.ExpiryWatermark
+	(*RecentlyHidden)(nil),       // 25: kith.v1.RecentlyHidden
 }
 var file_actors_conversation_conversation_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.CustomRole.allows:type_name -> kith.v1.Right.Kind

@@ -22,21 +22,21 @@ func (MemberKey) TakeFrom(b Key) (k MemberKey, rest Key) {
 	return k, b
 }
 
-// PresentKey is the key of a row of Present.
-type PresentKey struct {
+// CurrentMemberKey is the key of a row of CurrentMember.
+type CurrentMemberKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (PresentKey) Row() *Present { return nil }
+func (CurrentMemberKey) Row() *CurrentMember { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k PresentKey) AppendTo(b Key) Key {
+func (k CurrentMemberKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (PresentKey) TakeFrom(b Key) (k PresentKey, rest Key) {
+func (CurrentMemberKey) TakeFrom(b Key) (k CurrentMemberKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
@@ -79,30 +79,30 @@ func (MemberNumberKey) TakeFrom(b Key) (k MemberNumberKey, rest Key) {
 	return k, b
 }
 
-// HiddenKey is the key of a row of Hidden.
-type HiddenKey struct {
+// HiddenMessageKey is the key of a row of HiddenMessage.
+type HiddenMessageKey struct {
 	Member uint32
 	Seq    uint64
 }
 
 // Row says which rows have such keys.
-func (HiddenKey) Row() *Hidden { return nil }
+func (HiddenMessageKey) Row() *HiddenMessage { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k HiddenKey) AppendTo(b Key) Key {
+func (k HiddenMessageKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.Seq)
 }
 
 // TakeFrom splits off a leading key.
-func (HiddenKey) TakeFrom(b Key) (k HiddenKey, rest Key) {
+func (HiddenMessageKey) TakeFrom(b Key) (k HiddenMessageKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
 
-// HiddenByMember names the rows whose keys begin so.
-func HiddenByMember(member uint32) Prefix[HiddenKey] {
-	return Prefix[HiddenKey](Key(nil).U32(member))
+// HiddenMessageByMember names the rows whose keys begin so.
+func HiddenMessageByMember(member uint32) Prefix[HiddenMessageKey] {
+	return Prefix[HiddenMessageKey](Key(nil).U32(member))
 }
 
 // HiddenCountKey is the key of a row of HiddenCount.
@@ -124,61 +124,61 @@ func (HiddenCountKey) TakeFrom(b Key) (k HiddenCountKey, rest Key) {
 	return k, b
 }
 
-// MarkedKey is the key of a row of Marked.
-type MarkedKey struct {
+// MessageBitmapKey is the key of a row of MessageBitmap.
+type MessageBitmapKey struct {
 	Member uint32
 	Mark   uint32
 	Block  uint64
 }
 
 // Row says which rows have such keys.
-func (MarkedKey) Row() *Marked { return nil }
+func (MessageBitmapKey) Row() *MessageBitmap { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k MarkedKey) AppendTo(b Key) Key {
+func (k MessageBitmapKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U32(k.Mark).U64(k.Block)
 }
 
 // TakeFrom splits off a leading key.
-func (MarkedKey) TakeFrom(b Key) (k MarkedKey, rest Key) {
+func (MessageBitmapKey) TakeFrom(b Key) (k MessageBitmapKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Mark, b = b.TakeU32()
 	k.Block, b = b.TakeU64()
 	return k, b
 }
 
-// MarkedByMember names the rows whose keys begin so.
-func MarkedByMember(member uint32) Prefix[MarkedKey] {
-	return Prefix[MarkedKey](Key(nil).U32(member))
+// MessageBitmapByMember names the rows whose keys begin so.
+func MessageBitmapByMember(member uint32) Prefix[MessageBitmapKey] {
+	return Prefix[MessageBitmapKey](Key(nil).U32(member))
 }
 
-// MarkedByMemberMark names the rows whose keys begin so.
-func MarkedByMemberMark(member uint32, mark uint32) Prefix[MarkedKey] {
-	return Prefix[MarkedKey](Key(nil).U32(member).U32(mark))
+// MessageBitmapByMemberMark names the rows whose keys begin so.
+func MessageBitmapByMemberMark(member uint32, mark uint32) Prefix[MessageBitmapKey] {
+	return Prefix[MessageBitmapKey](Key(nil).U32(member).U32(mark))
 }
 
-// HiddenLatelyKey is the key of a row of HiddenLately.
-type HiddenLatelyKey struct {
+// RecentlyHiddenKey is the key of a row of RecentlyHidden.
+type RecentlyHiddenKey struct {
 	Member uint32
 	Time   uint32
 }
 
 // Row says which rows have such keys.
-func (HiddenLatelyKey) Row() *HiddenLately { return nil }
+func (RecentlyHiddenKey) Row() *RecentlyHidden { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k HiddenLatelyKey) AppendTo(b Key) Key {
+func (k RecentlyHiddenKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U32(k.Time)
 }
 
 // TakeFrom splits off a leading key.
-func (HiddenLatelyKey) TakeFrom(b Key) (k HiddenLatelyKey, rest Key) {
+func (RecentlyHiddenKey) TakeFrom(b Key) (k RecentlyHiddenKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Time, b = b.TakeU32()
 	return k, b
 }
 
-// HiddenLatelyByMember names the rows whose keys begin so.
-func HiddenLatelyByMember(member uint32) Prefix[HiddenLatelyKey] {
-	return Prefix[HiddenLatelyKey](Key(nil).U32(member))
+// RecentlyHiddenByMember names the rows whose keys begin so.
+func RecentlyHiddenByMember(member uint32) Prefix[RecentlyHiddenKey] {
+	return Prefix[RecentlyHiddenKey](Key(nil).U32(member))
 }

@@ -222,11 +222,11 @@ func (m *Member) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Present) CloneVT() *Present {
+func (m *CurrentMember) CloneVT() *CurrentMember {
 	if m == nil {
-		return (*Present)(nil)
+		return (*CurrentMember)(nil)
 	}
-	r := new(Present)
+	r := new(CurrentMember)
 	r.From = m.From
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -235,7 +235,7 @@ func (m *Present) CloneVT() *Present {
 	return r
 }
 
-func (m *Present) CloneMessageVT() proto.Message {
+func (m *CurrentMember) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -300,7 +300,7 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.Begins = m.Begins
 	r.Silent = m.Silent
 	r.AutoDeleteSeconds = m.AutoDeleteSeconds
-	r.Under = m.Under
+	r.ParentId = m.ParentId
 	r.Post = m.Post
 	r.Visibility = m.Visibility
 	r.Frozen = m.Frozen
@@ -312,10 +312,10 @@ func (m *Conversation) CloneVT() *Conversation {
 		copy(tmpContainer, rhs)
 		r.ProtectedBy = tmpContainer
 	}
-	if rhs := m.WishedAt; rhs != nil {
+	if rhs := m.ProtectedSeqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
-		r.WishedAt = tmpContainer
+		r.ProtectedSeqs = tmpContainer
 	}
 	if rhs := m.Roles; rhs != nil {
 		tmpContainer := make([]*CustomRole, len(rhs))
@@ -365,11 +365,11 @@ func (m *Permissions) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Hidden) CloneVT() *Hidden {
+func (m *HiddenMessage) CloneVT() *HiddenMessage {
 	if m == nil {
-		return (*Hidden)(nil)
+		return (*HiddenMessage)(nil)
 	}
-	r := new(Hidden)
+	r := new(HiddenMessage)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -377,7 +377,7 @@ func (m *Hidden) CloneVT() *Hidden {
 	return r
 }
 
-func (m *Hidden) CloneMessageVT() proto.Message {
+func (m *HiddenMessage) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -387,7 +387,7 @@ func (m *HiddenCount) CloneVT() *HiddenCount {
 	}
 	r := new(HiddenCount)
 	r.Members = m.Members
-	r.LetGo = m.LetGo
+	r.ErasedByAll = m.ErasedByAll
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -399,11 +399,11 @@ func (m *HiddenCount) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Marked) CloneVT() *Marked {
+func (m *MessageBitmap) CloneVT() *MessageBitmap {
 	if m == nil {
-		return (*Marked)(nil)
+		return (*MessageBitmap)(nil)
 	}
-	r := new(Marked)
+	r := new(MessageBitmap)
 	if rhs := m.Bits; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -416,15 +416,15 @@ func (m *Marked) CloneVT() *Marked {
 	return r
 }
 
-func (m *Marked) CloneMessageVT() proto.Message {
+func (m *MessageBitmap) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Expired) CloneVT() *Expired {
+func (m *ExpiryWatermark) CloneVT() *ExpiryWatermark {
 	if m == nil {
-		return (*Expired)(nil)
+		return (*ExpiryWatermark)(nil)
 	}
-	r := new(Expired)
+	r := new(ExpiryWatermark)
 	r.Seq = m.Seq
 	r.Ordinal = m.Ordinal
 	if len(m.unknownFields) > 0 {
@@ -434,16 +434,16 @@ func (m *Expired) CloneVT() *Expired {
 	return r
 }
 
-func (m *Expired) CloneMessageVT() proto.Message {
+func (m *ExpiryWatermark) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *HiddenLately) CloneVT() *HiddenLately {
+func (m *RecentlyHidden) CloneVT() *RecentlyHidden {
 	if m == nil {
-		return (*HiddenLately)(nil)
+		return (*RecentlyHidden)(nil)
 	}
-	r := new(HiddenLately)
-	r.Stamp = m.Stamp
+	r := new(RecentlyHidden)
+	r.Revision = m.Revision
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -456,7 +456,7 @@ func (m *HiddenLately) CloneVT() *HiddenLately {
 	return r
 }
 
-func (m *HiddenLately) CloneMessageVT() proto.Message {
+func (m *RecentlyHidden) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -1033,7 +1033,7 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Present) MarshalVT() (dAtA []byte, err error) {
+func (m *CurrentMember) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1046,12 +1046,12 @@ func (m *Present) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Present) MarshalToVT(dAtA []byte) (int, error) {
+func (m *CurrentMember) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Present) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *CurrentMember) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1250,8 +1250,8 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xe0
 	}
-	if m.Under != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+	if m.ParentId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ParentId))
 		i--
 		dAtA[i] = 0x1
 		i--
@@ -1278,14 +1278,14 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xc8
 	}
-	if len(m.WishedAt) > 0 {
+	if len(m.ProtectedSeqs) > 0 {
 		var pksize4 int
-		for _, num := range m.WishedAt {
+		for _, num := range m.ProtectedSeqs {
 			pksize4 += protohelpers.SizeOfVarint(uint64(num))
 		}
 		i -= pksize4
 		j3 := i
-		for _, num := range m.WishedAt {
+		for _, num := range m.ProtectedSeqs {
 			for num >= 1<<7 {
 				dAtA[j3] = uint8(uint64(num)&0x7f | 0x80)
 				num >>= 7
@@ -1542,7 +1542,7 @@ func (m *Permissions) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Hidden) MarshalVT() (dAtA []byte, err error) {
+func (m *HiddenMessage) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1555,12 +1555,12 @@ func (m *Hidden) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Hidden) MarshalToVT(dAtA []byte) (int, error) {
+func (m *HiddenMessage) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Hidden) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *HiddenMessage) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1605,9 +1605,9 @@ func (m *HiddenCount) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.LetGo {
+	if m.ErasedByAll {
 		i--
-		if m.LetGo {
+		if m.ErasedByAll {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1623,7 +1623,7 @@ func (m *HiddenCount) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Marked) MarshalVT() (dAtA []byte, err error) {
+func (m *MessageBitmap) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1636,12 +1636,12 @@ func (m *Marked) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Marked) MarshalToVT(dAtA []byte) (int, error) {
+func (m *MessageBitmap) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Marked) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *MessageBitmap) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1663,7 +1663,7 @@ func (m *Marked) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Expired) MarshalVT() (dAtA []byte, err error) {
+func (m *ExpiryWatermark) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1676,12 +1676,12 @@ func (m *Expired) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Expired) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ExpiryWatermark) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Expired) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ExpiryWatermark) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1706,7 +1706,7 @@ func (m *Expired) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *HiddenLately) MarshalVT() (dAtA []byte, err error) {
+func (m *RecentlyHidden) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1719,12 +1719,12 @@ func (m *HiddenLately) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *HiddenLately) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RecentlyHidden) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *HiddenLately) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RecentlyHidden) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1756,9 +1756,9 @@ func (m *HiddenLately) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x12
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Stamp))
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Revision))
 		i--
 		dAtA[i] = 0x9
 	}
@@ -1971,7 +1971,7 @@ func (m *Member) SizeVT() (n int) {
 	return n
 }
 
-func (m *Present) SizeVT() (n int) {
+func (m *CurrentMember) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2091,9 +2091,9 @@ func (m *Conversation) SizeVT() (n int) {
 	if m.Silent != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Silent))
 	}
-	if len(m.WishedAt) > 0 {
+	if len(m.ProtectedSeqs) > 0 {
 		l = 0
-		for _, e := range m.WishedAt {
+		for _, e := range m.ProtectedSeqs {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
@@ -2107,8 +2107,8 @@ func (m *Conversation) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
-	if m.Under != 0 {
-		n += 2 + protohelpers.SizeOfVarint(uint64(m.Under))
+	if m.ParentId != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ParentId))
 	}
 	if m.Post != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Post))
@@ -2169,7 +2169,7 @@ func (m *Permissions) SizeVT() (n int) {
 	return n
 }
 
-func (m *Hidden) SizeVT() (n int) {
+func (m *HiddenMessage) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2188,14 +2188,14 @@ func (m *HiddenCount) SizeVT() (n int) {
 	if m.Members != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Members))
 	}
-	if m.LetGo {
+	if m.ErasedByAll {
 		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
 }
 
-func (m *Marked) SizeVT() (n int) {
+func (m *MessageBitmap) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2209,7 +2209,7 @@ func (m *Marked) SizeVT() (n int) {
 	return n
 }
 
-func (m *Expired) SizeVT() (n int) {
+func (m *ExpiryWatermark) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2225,13 +2225,13 @@ func (m *Expired) SizeVT() (n int) {
 	return n
 }
 
-func (m *HiddenLately) SizeVT() (n int) {
+func (m *RecentlyHidden) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
 	var l int
 	_ = l
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		n += 9
 	}
 	if len(m.Seqs) > 0 {
@@ -3641,7 +3641,7 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Present) UnmarshalVT(dAtA []byte) error {
+func (m *CurrentMember) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3664,10 +3664,10 @@ func (m *Present) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Present: wiretype end group for non-group")
+			return fmt.Errorf("proto: CurrentMember: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Present: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: CurrentMember: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -4444,7 +4444,7 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 						break
 					}
 				}
-				m.WishedAt = append(m.WishedAt, v)
+				m.ProtectedSeqs = append(m.ProtectedSeqs, v)
 			} else if wireType == 2 {
 				var packedLen int
 				for shift := uint(0); ; shift += 7 {
@@ -4479,8 +4479,8 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 					}
 				}
 				elementCount = count
-				if elementCount != 0 && len(m.WishedAt) == 0 {
-					m.WishedAt = make([]uint64, 0, elementCount)
+				if elementCount != 0 && len(m.ProtectedSeqs) == 0 {
+					m.ProtectedSeqs = make([]uint64, 0, elementCount)
 				}
 				for iNdEx < postIndex {
 					var v uint64
@@ -4498,10 +4498,10 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 							break
 						}
 					}
-					m.WishedAt = append(m.WishedAt, v)
+					m.ProtectedSeqs = append(m.ProtectedSeqs, v)
 				}
 			} else {
-				return fmt.Errorf("proto: wrong wireType = %d for field WishedAt", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ProtectedSeqs", wireType)
 			}
 		case 25:
 			if wireType != 0 {
@@ -4558,9 +4558,9 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 			iNdEx = postIndex
 		case 27:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ParentId", wireType)
 			}
-			m.Under = 0
+			m.ParentId = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -4570,7 +4570,7 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Under |= uint64(b&0x7F) << shift
+				m.ParentId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -4997,7 +4997,7 @@ func (m *Permissions) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Hidden) UnmarshalVT(dAtA []byte) error {
+func (m *HiddenMessage) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5020,10 +5020,10 @@ func (m *Hidden) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Hidden: wiretype end group for non-group")
+			return fmt.Errorf("proto: HiddenMessage: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Hidden: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: HiddenMessage: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -5098,7 +5098,7 @@ func (m *HiddenCount) UnmarshalVT(dAtA []byte) error {
 			}
 		case 2:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field LetGo", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ErasedByAll", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -5115,7 +5115,7 @@ func (m *HiddenCount) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.LetGo = bool(v != 0)
+			m.ErasedByAll = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -5138,7 +5138,7 @@ func (m *HiddenCount) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Marked) UnmarshalVT(dAtA []byte) error {
+func (m *MessageBitmap) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5161,10 +5161,10 @@ func (m *Marked) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Marked: wiretype end group for non-group")
+			return fmt.Errorf("proto: MessageBitmap: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Marked: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: MessageBitmap: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -5223,7 +5223,7 @@ func (m *Marked) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Expired) UnmarshalVT(dAtA []byte) error {
+func (m *ExpiryWatermark) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5246,10 +5246,10 @@ func (m *Expired) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Expired: wiretype end group for non-group")
+			return fmt.Errorf("proto: ExpiryWatermark: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Expired: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ExpiryWatermark: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -5312,7 +5312,7 @@ func (m *Expired) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *HiddenLately) UnmarshalVT(dAtA []byte) error {
+func (m *RecentlyHidden) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5335,21 +5335,21 @@ func (m *HiddenLately) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: HiddenLately: wiretype end group for non-group")
+			return fmt.Errorf("proto: RecentlyHidden: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: HiddenLately: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RecentlyHidden: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
 			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			if (iNdEx + 8) > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Stamp = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			m.Revision = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		case 2:
 			if wireType == 0 {

@@ -63,14 +63,14 @@ type ListCredentialsResponse struct {
 	Confirmed   bool                   `protobuf:"varint,2,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // This device can change them without Confirm.
 	// This device has signed in unusually. It can change them from this time on, in Unix milliseconds, or
 	// when another device has recognized it. 0: now.
-	TrustedAt       int64            `protobuf:"varint,3,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"`
-	ResetAt         int64            `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`                         // As in ResetSignInResponse; 0: nobody waits.
-	Unusual         []*UnusualSignIn `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
-	NumberConfirmed bool             `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
-	NewNumber       *CredentialItem  `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
-	Former          *FormerItem      `protobuf:"bytes,8,opt,name=former,proto3" json:"former,omitempty"`
-	Anchor          *CredentialItem  `protobuf:"bytes,9,opt,name=anchor,proto3" json:"anchor,omitempty"` // With `former`, it may not be among the credentials.
-	TakeBack        *TakeBackItem    `protobuf:"bytes,10,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
+	TrustedAt       int64                 `protobuf:"varint,3,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"`
+	ResetAt         int64                 `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`                         // As in ResetSignInResponse; 0: nobody waits.
+	Unusual         []*UnusualSignIn      `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
+	NumberConfirmed bool                  `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
+	NewNumber       *CredentialItem       `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
+	Former          *FormerCredentialItem `protobuf:"bytes,8,opt,name=former,proto3" json:"former,omitempty"`
+	Anchor          *CredentialItem       `protobuf:"bytes,9,opt,name=anchor,proto3" json:"anchor,omitempty"` // With `former`, it may not be among the credentials.
+	Reclaim         *ReclaimItem          `protobuf:"bytes,10,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -154,7 +154,7 @@ func (x *ListCredentialsResponse) GetNewNumber() *CredentialItem {
 	return nil
 }
 
-func (x *ListCredentialsResponse) GetFormer() *FormerItem {
+func (x *ListCredentialsResponse) GetFormer() *FormerCredentialItem {
 	if x != nil {
 		return x.Former
 	}
@@ -168,15 +168,15 @@ func (x *ListCredentialsResponse) GetAnchor() *CredentialItem {
 	return nil
 }
 
-func (x *ListCredentialsResponse) GetTakeBack() *TakeBackItem {
+func (x *ListCredentialsResponse) GetReclaim() *ReclaimItem {
 	if x != nil {
-		return x.TakeBack
+		return x.Reclaim
 	}
 	return nil
 }
 
-// A FormerItem says that the anchor was replaced or removed, or put behind a second password.
-type FormerItem struct {
+// A FormerCredentialItem says that the anchor was replaced or removed, or put behind a second password.
+type FormerCredentialItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like until.
 	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                 // It can take the account back.
@@ -188,20 +188,20 @@ type FormerItem struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *FormerItem) Reset() {
-	*x = FormerItem{}
+func (x *FormerCredentialItem) Reset() {
+	*x = FormerCredentialItem{}
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FormerItem) String() string {
+func (x *FormerCredentialItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FormerItem) ProtoMessage() {}
+func (*FormerCredentialItem) ProtoMessage() {}
 
-func (x *FormerItem) ProtoReflect() protoreflect.Message {
+func (x *FormerCredentialItem) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -213,42 +213,42 @@ func (x *FormerItem) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FormerItem.ProtoReflect.Descriptor instead.
-func (*FormerItem) Descriptor() ([]byte, []int) {
+// Deprecated: Use FormerCredentialItem.ProtoReflect.Descriptor instead.
+func (*FormerCredentialItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *FormerItem) GetLeftAt() int64 {
+func (x *FormerCredentialItem) GetLeftAt() int64 {
 	if x != nil {
 		return x.LeftAt
 	}
 	return 0
 }
 
-func (x *FormerItem) GetUntil() int64 {
+func (x *FormerCredentialItem) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *FormerItem) GetWarn() bool {
+func (x *FormerCredentialItem) GetWarn() bool {
 	if x != nil {
 		return x.Warn
 	}
 	return false
 }
 
-func (x *FormerItem) GetSecondPassword() bool {
+func (x *FormerCredentialItem) GetSecondPassword() bool {
 	if x != nil {
 		return x.SecondPassword
 	}
 	return false
 }
 
-// A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
+// A ReclaimItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
 // can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
-type TakeBackItem struct {
+type ReclaimItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
 	Here          bool                   `protobuf:"varint,2,opt,name=here,proto3" json:"here,omitempty"` // This device has asked for it, and stays signed in.
@@ -256,20 +256,20 @@ type TakeBackItem struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBackItem) Reset() {
-	*x = TakeBackItem{}
+func (x *ReclaimItem) Reset() {
+	*x = ReclaimItem{}
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBackItem) String() string {
+func (x *ReclaimItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBackItem) ProtoMessage() {}
+func (*ReclaimItem) ProtoMessage() {}
 
-func (x *TakeBackItem) ProtoReflect() protoreflect.Message {
+func (x *ReclaimItem) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -281,19 +281,19 @@ func (x *TakeBackItem) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBackItem.ProtoReflect.Descriptor instead.
-func (*TakeBackItem) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReclaimItem.ProtoReflect.Descriptor instead.
+func (*ReclaimItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *TakeBackItem) GetAt() int64 {
+func (x *ReclaimItem) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *TakeBackItem) GetHere() bool {
+func (x *ReclaimItem) GetHere() bool {
 	if x != nil {
 		return x.Here
 	}
@@ -303,7 +303,7 @@ func (x *TakeBackItem) GetHere() bool {
 type CredentialItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Way           Credential_Way         `protobuf:"varint,2,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
+	Method        Credential_Method      `protobuf:"varint,2,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
 	Label         string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
 	AddedAt       int64                  `protobuf:"varint,4,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
@@ -347,11 +347,11 @@ func (x *CredentialItem) GetId() uint32 {
 	return 0
 }
 
-func (x *CredentialItem) GetWay() Credential_Way {
+func (x *CredentialItem) GetMethod() Credential_Method {
 	if x != nil {
-		return x.Way
+		return x.Method
 	}
-	return Credential_WAY_UNSPECIFIED
+	return Credential_METHOD_UNSPECIFIED
 }
 
 func (x *CredentialItem) GetLabel() string {
@@ -1317,7 +1317,7 @@ func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{23}
 }
 
-type StopTakeBackRequest struct {
+type StopReclaimRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proof         *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
 	Installation  *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
@@ -1325,20 +1325,20 @@ type StopTakeBackRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StopTakeBackRequest) Reset() {
-	*x = StopTakeBackRequest{}
+func (x *StopReclaimRequest) Reset() {
+	*x = StopReclaimRequest{}
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StopTakeBackRequest) String() string {
+func (x *StopReclaimRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StopTakeBackRequest) ProtoMessage() {}
+func (*StopReclaimRequest) ProtoMessage() {}
 
-func (x *StopTakeBackRequest) ProtoReflect() protoreflect.Message {
+func (x *StopReclaimRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1350,45 +1350,45 @@ func (x *StopTakeBackRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StopTakeBackRequest.ProtoReflect.Descriptor instead.
-func (*StopTakeBackRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use StopReclaimRequest.ProtoReflect.Descriptor instead.
+func (*StopReclaimRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *StopTakeBackRequest) GetProof() *Proof {
+func (x *StopReclaimRequest) GetProof() *Proof {
 	if x != nil {
 		return x.Proof
 	}
 	return nil
 }
 
-func (x *StopTakeBackRequest) GetInstallation() *Installation {
+func (x *StopReclaimRequest) GetInstallation() *Installation {
 	if x != nil {
 		return x.Installation
 	}
 	return nil
 }
 
-type StopTakeBackResponse struct {
+type StopReclaimResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StopTakeBackResponse) Reset() {
-	*x = StopTakeBackResponse{}
+func (x *StopReclaimResponse) Reset() {
+	*x = StopReclaimResponse{}
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StopTakeBackResponse) String() string {
+func (x *StopReclaimResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StopTakeBackResponse) ProtoMessage() {}
+func (*StopReclaimResponse) ProtoMessage() {}
 
-func (x *StopTakeBackResponse) ProtoReflect() protoreflect.Message {
+func (x *StopReclaimResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_credentials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1400,8 +1400,8 @@ func (x *StopTakeBackResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StopTakeBackResponse.ProtoReflect.Descriptor instead.
-func (*StopTakeBackResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use StopReclaimResponse.ProtoReflect.Descriptor instead.
+func (*StopReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_credentials_proto_rawDescGZIP(), []int{25}
 }
 
@@ -1620,7 +1620,7 @@ var File_actors_feature_signin_credentials_proto protoreflect.FileDescriptor
 const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\n" +
 	"'actors/feature/signin/credentials.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x18\n" +
-	"\x16ListCredentialsRequest\"\xd3\x03\n" +
+	"\x16ListCredentialsRequest\"\xd9\x03\n" +
 	"\x17ListCredentialsResponse\x129\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x17.kith.v1.CredentialItemR\vcredentials\x12\x1c\n" +
 	"\tconfirmed\x18\x02 \x01(\bR\tconfirmed\x12\x1d\n" +
@@ -1630,23 +1630,22 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\aunusual\x18\x05 \x03(\v2\x16.kith.v1.UnusualSignInR\aunusual\x12)\n" +
 	"\x10number_confirmed\x18\x06 \x01(\bR\x0fnumberConfirmed\x126\n" +
 	"\n" +
-	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\x12+\n" +
-	"\x06former\x18\b \x01(\v2\x13.kith.v1.FormerItemR\x06former\x12/\n" +
-	"\x06anchor\x18\t \x01(\v2\x17.kith.v1.CredentialItemR\x06anchor\x122\n" +
-	"\ttake_back\x18\n" +
-	" \x01(\v2\x15.kith.v1.TakeBackItemR\btakeBack\"\x84\x01\n" +
-	"\n" +
-	"FormerItem\x12\x17\n" +
+	"new_number\x18\a \x01(\v2\x17.kith.v1.CredentialItemR\tnewNumber\x125\n" +
+	"\x06former\x18\b \x01(\v2\x1d.kith.v1.FormerCredentialItemR\x06former\x12/\n" +
+	"\x06anchor\x18\t \x01(\v2\x17.kith.v1.CredentialItemR\x06anchor\x12.\n" +
+	"\areclaim\x18\n" +
+	" \x01(\v2\x14.kith.v1.ReclaimItemR\areclaim\"\x8e\x01\n" +
+	"\x14FormerCredentialItem\x12\x17\n" +
 	"\aleft_at\x18\x03 \x01(\x03R\x06leftAt\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04warn\x18\x05 \x01(\bR\x04warn\x12'\n" +
-	"\x0fsecond_password\x18\x06 \x01(\bR\x0esecondPasswordJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"2\n" +
-	"\fTakeBackItem\x12\x0e\n" +
+	"\x0fsecond_password\x18\x06 \x01(\bR\x0esecondPasswordJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"1\n" +
+	"\vReclaimItem\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
-	"\x04here\x18\x02 \x01(\bR\x04here\"|\n" +
+	"\x04here\x18\x02 \x01(\bR\x04here\"\x85\x01\n" +
 	"\x0eCredentialItem\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\rR\x02id\x12)\n" +
-	"\x03way\x18\x02 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
+	"\x02id\x18\x01 \x01(\rR\x02id\x122\n" +
+	"\x06method\x18\x02 \x01(\x0e2\x1a.kith.v1.Credential.MethodR\x06method\x12\x14\n" +
 	"\x05label\x18\x03 \x01(\tR\x05label\x12\x19\n" +
 	"\badded_at\x18\x04 \x01(\x03R\aaddedAt\"v\n" +
 	"\rUnusualSignIn\x12\x1b\n" +
@@ -1704,11 +1703,11 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\x14StopNewNumberRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x17\n" +
-	"\x15StopNewNumberResponse\"v\n" +
-	"\x13StopTakeBackRequest\x12$\n" +
+	"\x15StopNewNumberResponse\"u\n" +
+	"\x12StopReclaimRequest\x12$\n" +
 	"\x05proof\x18\x01 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x129\n" +
-	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x16\n" +
-	"\x14StopTakeBackResponse\"B\n" +
+	"\finstallation\x18\x02 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"\x15\n" +
+	"\x13StopReclaimResponse\"B\n" +
 	"\x12SecurityLogRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
@@ -1720,7 +1719,7 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x03 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xba\b\n" +
+	"\x03app\x18\x04 \x01(\tR\x03app:\v\x92\xb5\x18\a\b\xd1\x03\x10\x02\x18\x012\xb7\b\n" +
 	"\vCredentials\x12\\\n" +
 	"\x04List\x12\x1f.kith.v1.ListCredentialsRequest\x1a .kith.v1.ListCredentialsResponse\"\x11\x8a\xb5\x18\n" +
 	"\b\x01@\x01H\x01P\x01x\x06\x90\x02\x01\x12\\\n" +
@@ -1738,8 +1737,8 @@ const file_actors_feature_signin_credentials_proto_rawDesc = "" +
 	"\tRecognize\x12\x1f.kith.v1.RecognizeDeviceRequest\x1a .kith.v1.RecognizeDeviceResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01x\x06\x12Q\n" +
 	"\bSetReset\x12\x18.kith.v1.SetResetRequest\x1a\x19.kith.v1.SetResetResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12`\n" +
-	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12[\n" +
-	"\fStopTakeBack\x12\x1c.kith.v1.StopTakeBackRequest\x1a\x1d.kith.v1.StopTakeBackResponse\"\x0e\x8a\xb5\x18\n" +
+	"\rStopNewNumber\x12\x1d.kith.v1.StopNewNumberRequest\x1a\x1e.kith.v1.StopNewNumberResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01H\x01P\x01x\x06\x12X\n" +
+	"\vStopReclaim\x12\x1b.kith.v1.StopReclaimRequest\x1a\x1c.kith.v1.StopReclaimResponse\"\x0e\x8a\xb5\x18\n" +
 	"@\x01H\x01P\x01`\x01x\x06\x12Q\n" +
 	"\x03Log\x12\x1b.kith.v1.SecurityLogRequest\x1a\x1c.kith.v1.SecurityLogResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x06\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -1759,8 +1758,8 @@ var file_actors_feature_signin_credentials_proto_msgTypes = make([]protoimpl.Mes
 var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*ListCredentialsRequest)(nil),   // 0: kith.v1.ListCredentialsRequest
 	(*ListCredentialsResponse)(nil),  // 1: kith.v1.ListCredentialsResponse
-	(*FormerItem)(nil),               // 2: kith.v1.FormerItem
-	(*TakeBackItem)(nil),             // 3: kith.v1.TakeBackItem
+	(*FormerCredentialItem)(nil),     // 2: kith.v1.FormerCredentialItem
+	(*ReclaimItem)(nil),              // 3: kith.v1.ReclaimItem
 	(*CredentialItem)(nil),           // 4: kith.v1.CredentialItem
 	(*UnusualSignIn)(nil),            // 5: kith.v1.UnusualSignIn
 	(*ConfirmIdentityRequest)(nil),   // 6: kith.v1.ConfirmIdentityRequest
@@ -1781,13 +1780,13 @@ var file_actors_feature_signin_credentials_proto_goTypes = []any{
 	(*SetResetResponse)(nil),         // 21: kith.v1.SetResetResponse
 	(*StopNewNumberRequest)(nil),     // 22: kith.v1.StopNewNumberRequest
 	(*StopNewNumberResponse)(nil),    // 23: kith.v1.StopNewNumberResponse
-	(*StopTakeBackRequest)(nil),      // 24: kith.v1.StopTakeBackRequest
-	(*StopTakeBackResponse)(nil),     // 25: kith.v1.StopTakeBackResponse
+	(*StopReclaimRequest)(nil),       // 24: kith.v1.StopReclaimRequest
+	(*StopReclaimResponse)(nil),      // 25: kith.v1.StopReclaimResponse
 	(*SecurityLogRequest)(nil),       // 26: kith.v1.SecurityLogRequest
 	(*SecurityLogResponse)(nil),      // 27: kith.v1.SecurityLogResponse
 	(*CredentialsChanged)(nil),       // 28: kith.v1.CredentialsChanged
 	(*SignedIn)(nil),                 // 29: kith.v1.SignedIn
-	(Credential_Way)(0),              // 30: kith.v1.Credential.Way
+	(Credential_Method)(0),           // 30: kith.v1.Credential.Method
 	(*SecurityEntry)(nil),            // 31: kith.v1.SecurityEntry
 	(*Proof)(nil),                    // 32: kith.v1.Proof
 	(*Installation)(nil),             // 33: kith.v1.Installation
@@ -1796,17 +1795,17 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListCredentialsResponse.credentials:type_name -> kith.v1.CredentialItem
 	5,  // 1: kith.v1.ListCredentialsResponse.unusual:type_name -> kith.v1.UnusualSignIn
 	4,  // 2: kith.v1.ListCredentialsResponse.new_number:type_name -> kith.v1.CredentialItem
-	2,  // 3: kith.v1.ListCredentialsResponse.former:type_name -> kith.v1.FormerItem
+	2,  // 3: kith.v1.ListCredentialsResponse.former:type_name -> kith.v1.FormerCredentialItem
 	4,  // 4: kith.v1.ListCredentialsResponse.anchor:type_name -> kith.v1.CredentialItem
-	3,  // 5: kith.v1.ListCredentialsResponse.take_back:type_name -> kith.v1.TakeBackItem
-	30, // 6: kith.v1.CredentialItem.way:type_name -> kith.v1.Credential.Way
+	3,  // 5: kith.v1.ListCredentialsResponse.reclaim:type_name -> kith.v1.ReclaimItem
+	30, // 6: kith.v1.CredentialItem.method:type_name -> kith.v1.Credential.Method
 	31, // 7: kith.v1.UnusualSignIn.entry:type_name -> kith.v1.SecurityEntry
 	32, // 8: kith.v1.ConfirmIdentityRequest.proof:type_name -> kith.v1.Proof
 	33, // 9: kith.v1.ConfirmIdentityRequest.installation:type_name -> kith.v1.Installation
 	32, // 10: kith.v1.AddCredentialRequest.proof:type_name -> kith.v1.Proof
 	33, // 11: kith.v1.AddCredentialRequest.installation:type_name -> kith.v1.Installation
-	32, // 12: kith.v1.StopTakeBackRequest.proof:type_name -> kith.v1.Proof
-	33, // 13: kith.v1.StopTakeBackRequest.installation:type_name -> kith.v1.Installation
+	32, // 12: kith.v1.StopReclaimRequest.proof:type_name -> kith.v1.Proof
+	33, // 13: kith.v1.StopReclaimRequest.installation:type_name -> kith.v1.Installation
 	31, // 14: kith.v1.SecurityLogResponse.entries:type_name -> kith.v1.SecurityEntry
 	0,  // 15: kith.v1.Credentials.List:input_type -> kith.v1.ListCredentialsRequest
 	6,  // 16: kith.v1.Credentials.Confirm:input_type -> kith.v1.ConfirmIdentityRequest
@@ -1818,7 +1817,7 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	18, // 22: kith.v1.Credentials.Recognize:input_type -> kith.v1.RecognizeDeviceRequest
 	20, // 23: kith.v1.Credentials.SetReset:input_type -> kith.v1.SetResetRequest
 	22, // 24: kith.v1.Credentials.StopNewNumber:input_type -> kith.v1.StopNewNumberRequest
-	24, // 25: kith.v1.Credentials.StopTakeBack:input_type -> kith.v1.StopTakeBackRequest
+	24, // 25: kith.v1.Credentials.StopReclaim:input_type -> kith.v1.StopReclaimRequest
 	26, // 26: kith.v1.Credentials.Log:input_type -> kith.v1.SecurityLogRequest
 	1,  // 27: kith.v1.Credentials.List:output_type -> kith.v1.ListCredentialsResponse
 	7,  // 28: kith.v1.Credentials.Confirm:output_type -> kith.v1.ConfirmIdentityResponse
@@ -1830,7 +1829,7 @@ var file_actors_feature_signin_credentials_proto_depIdxs = []int32{
 	19, // 34: kith.v1.Credentials.Recognize:output_type -> kith.v1.RecognizeDeviceResponse
 	21, // 35: kith.v1.Credentials.SetReset:output_type -> kith.v1.SetResetResponse
 	23, // 36: kith.v1.Credentials.StopNewNumber:output_type -> kith.v1.StopNewNumberResponse
-	25, // 37: kith.v1.Credentials.StopTakeBack:output_type -> kith.v1.StopTakeBackResponse
+	25, // 37: kith.v1.Credentials.StopReclaim:output_type -> kith.v1.StopReclaimResponse
 	27, // 38: kith.v1.Credentials.Log:output_type -> kith.v1.SecurityLogResponse
 	27, // [27:39] is the sub-list for method output_type
 	15, // [15:27] is the sub-list for method input_type

@@ -23,17 +23,21 @@ func (m *ListCredentialsResponse) CloneVT() *ListCredentialsResponse {
 	return ProtoClone(m).(*ListCredentialsResponse)
 }
 
-func (m *FormerItem) SizeVT() int                                  { return ProtoSize(m) }
-func (m *FormerItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *FormerItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *FormerItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *FormerItem) CloneVT() *FormerItem                         { return ProtoClone(m).(*FormerItem) }
+func (m *FormerCredentialItem) SizeVT() int                { return ProtoSize(m) }
+func (m *FormerCredentialItem) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FormerCredentialItem) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FormerCredentialItem) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FormerCredentialItem) CloneVT() *FormerCredentialItem {
+	return ProtoClone(m).(*FormerCredentialItem)
+}
 
-func (m *TakeBackItem) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TakeBackItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TakeBackItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TakeBackItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TakeBackItem) CloneVT() *TakeBackItem                       { return ProtoClone(m).(*TakeBackItem) }
+func (m *ReclaimItem) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ReclaimItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ReclaimItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ReclaimItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ReclaimItem) CloneVT() *ReclaimItem                        { return ProtoClone(m).(*ReclaimItem) }
 
 func (m *CredentialItem) SizeVT() int                { return ProtoSize(m) }
 func (m *CredentialItem) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -219,24 +223,24 @@ func (m *StopNewNumberResponse) CloneVT() *StopNewNumberResponse {
 	return ProtoClone(m).(*StopNewNumberResponse)
 }
 
-func (m *StopTakeBackRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *StopTakeBackRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StopTakeBackRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StopReclaimRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *StopReclaimRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StopReclaimRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StopTakeBackRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *StopTakeBackRequest) CloneVT() *StopTakeBackRequest {
-	return ProtoClone(m).(*StopTakeBackRequest)
+func (m *StopReclaimRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StopReclaimRequest) CloneVT() *StopReclaimRequest {
+	return ProtoClone(m).(*StopReclaimRequest)
 }
 
-func (m *StopTakeBackResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *StopTakeBackResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *StopTakeBackResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StopReclaimResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *StopReclaimResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StopReclaimResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *StopTakeBackResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *StopTakeBackResponse) CloneVT() *StopTakeBackResponse {
-	return ProtoClone(m).(*StopTakeBackResponse)
+func (m *StopReclaimResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StopReclaimResponse) CloneVT() *StopReclaimResponse {
+	return ProtoClone(m).(*StopReclaimResponse)
 }
 
 func (m *SecurityLogRequest) SizeVT() int                { return ProtoSize(m) }

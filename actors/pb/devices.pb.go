@@ -34,7 +34,7 @@ const (
 	Requirement_ACCEPT_TERMS Requirement = 3
 	// They need a guardian who allows them to use the server: Guardians.Invite.
 	Requirement_HAVE_GUARDIAN Requirement = 4
-	// They have deleted their account, and can still keep it: Accounts.Keep.
+	// They have deleted their account, and can still keep it: Accounts.CancelDelete.
 	Requirement_KEEP_ACCOUNT Requirement = 5
 	// The tenant has suspended them. Only it can end that.
 	Requirement_BE_REINSTATED Requirement = 6
@@ -836,7 +836,7 @@ type DeviceSignedOut struct {
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // Empty: all devices except `kept_device_id`.
 	KeptDeviceId  string                 `protobuf:"bytes,2,opt,name=kept_device_id,json=keptDeviceId,proto3" json:"kept_device_id,omitempty"` // The device that is still signed in, if `device_id` is empty.
 	Replaced      bool                   `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`                              // The user has too many devices, and a newer one has taken its place.
-	Willing       bool                   `protobuf:"varint,4,opt,name=willing,proto3" json:"willing,omitempty"`                                // The device has asked for it itself.
+	Voluntary     bool                   `protobuf:"varint,4,opt,name=voluntary,proto3" json:"voluntary,omitempty"`                            // The device has asked for it itself.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -892,9 +892,9 @@ func (x *DeviceSignedOut) GetReplaced() bool {
 	return false
 }
 
-func (x *DeviceSignedOut) GetWilling() bool {
+func (x *DeviceSignedOut) GetVoluntary() bool {
 	if x != nil {
-		return x.Willing
+		return x.Voluntary
 	}
 	return false
 }
@@ -1062,9 +1062,9 @@ type Login struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
-	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`                  // A hash of the id of the request that has rotated it last.
-	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`                   // It has created the account, and was not rotated yet.
-	TookBack      bool                   `protobuf:"varint,5,opt,name=took_back,json=tookBack,proto3" json:"took_back,omitempty"` // The sign-in has taken the account back, or has begun to.
+	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`    // A hash of the id of the request that has rotated it last.
+	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`     // It has created the account, and was not rotated yet.
+	Reclaimed     bool                   `protobuf:"varint,5,opt,name=reclaimed,proto3" json:"reclaimed,omitempty"` // The sign-in has taken the account back, or has begun to.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1127,9 +1127,9 @@ func (x *Login) GetCreated() bool {
 	return false
 }
 
-func (x *Login) GetTookBack() bool {
+func (x *Login) GetReclaimed() bool {
 	if x != nil {
-		return x.TookBack
+		return x.Reclaimed
 	}
 	return false
 }
@@ -1298,15 +1298,15 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\bQ\x10\x02\x18\x01\":\n" +
 	"\x0fDeviceForgotten\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\n" +
-	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"\x96\x01\n" +
+	"\x92\xb5\x18\x06\bR\x10\x02\x18\x01\"\x9a\x01\n" +
 	"\x0fDeviceSignedOut\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12$\n" +
 	"\x0ekept_device_id\x18\x02 \x01(\tR\fkeptDeviceId\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\bR\breplaced\x12\x18\n" +
-	"\awilling\x18\x04 \x01(\bR\awilling:\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced\x12\x1c\n" +
+	"\tvoluntary\x18\x04 \x01(\bR\tvoluntary:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xed\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xec\x02\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1318,13 +1318,14 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
 	"\x04city\x18\t \x01(\tR\x04city\x12\x1a\n" +
 	"\x05extra\x18\n" +
-	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:b\x9a\xb5\x18^\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\fconnected_at\"\x86\x01\n" +
+	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:a\x9a\xb5\x18]\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	"device_ttlr\fconnected_at\"\x87\x01\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x18\n" +
-	"\acreated\x18\x04 \x01(\bR\acreated\x12\x1b\n" +
-	"\ttook_back\x18\x05 \x01(\bR\btookBack\"\xfa\x01\n" +
+	"\acreated\x18\x04 \x01(\bR\acreated\x12\x1c\n" +
+	"\treclaimed\x18\x05 \x01(\bR\treclaimed\"\xfa\x01\n" +
 	"\tSignedOut\x123\n" +
 	"\adevices\x18\x01 \x03(\v2\x19.kith.v1.SignedOut.DeviceR\adevices\x12%\n" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +

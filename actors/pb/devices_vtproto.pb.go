@@ -288,7 +288,7 @@ func (m *DeviceSignedOut) CloneVT() *DeviceSignedOut {
 	r.DeviceId = m.DeviceId
 	r.KeptDeviceId = m.KeptDeviceId
 	r.Replaced = m.Replaced
-	r.Willing = m.Willing
+	r.Voluntary = m.Voluntary
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -351,7 +351,7 @@ func (m *Login) CloneVT() *Login {
 	r.Rotations = m.Rotations
 	r.Request = m.Request
 	r.Created = m.Created
-	r.TookBack = m.TookBack
+	r.Reclaimed = m.Reclaimed
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1106,9 +1106,9 @@ func (m *DeviceSignedOut) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Willing {
+	if m.Voluntary {
 		i--
-		if m.Willing {
+		if m.Voluntary {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1309,9 +1309,9 @@ func (m *Login) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.TookBack {
+	if m.Reclaimed {
 		i--
-		if m.TookBack {
+		if m.Reclaimed {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1725,7 +1725,7 @@ func (m *DeviceSignedOut) SizeVT() (n int) {
 	if m.Replaced {
 		n += 2
 	}
-	if m.Willing {
+	if m.Voluntary {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -1806,7 +1806,7 @@ func (m *Login) SizeVT() (n int) {
 	if m.Created {
 		n += 2
 	}
-	if m.TookBack {
+	if m.Reclaimed {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -3546,7 +3546,7 @@ func (m *DeviceSignedOut) UnmarshalVT(dAtA []byte) error {
 			m.Replaced = bool(v != 0)
 		case 4:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Willing", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Voluntary", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -3563,7 +3563,7 @@ func (m *DeviceSignedOut) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Willing = bool(v != 0)
+			m.Voluntary = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4051,7 +4051,7 @@ func (m *Login) UnmarshalVT(dAtA []byte) error {
 			m.Created = bool(v != 0)
 		case 5:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field TookBack", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Reclaimed", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -4068,7 +4068,7 @@ func (m *Login) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.TookBack = bool(v != 0)
+			m.Reclaimed = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1595,8 +1595,8 @@ func (*DialogLeftResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
 }
 
-// DialogTurnedRequest has the user's side of a direct conversation after its latest change.
-type DialogTurnedRequest struct {
+// DialogSideChangedRequest has the user's side of a direct conversation after its latest change.
+type DialogSideChangedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Turn           uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"` // Number of the change: the highest one is valid.
@@ -1611,20 +1611,20 @@ type DialogTurnedRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *DialogTurnedRequest) Reset() {
-	*x = DialogTurnedRequest{}
+func (x *DialogSideChangedRequest) Reset() {
+	*x = DialogSideChangedRequest{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogTurnedRequest) String() string {
+func (x *DialogSideChangedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogTurnedRequest) ProtoMessage() {}
+func (*DialogSideChangedRequest) ProtoMessage() {}
 
-func (x *DialogTurnedRequest) ProtoReflect() protoreflect.Message {
+func (x *DialogSideChangedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1636,94 +1636,94 @@ func (x *DialogTurnedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogTurnedRequest.ProtoReflect.Descriptor instead.
-func (*DialogTurnedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogSideChangedRequest.ProtoReflect.Descriptor instead.
+func (*DialogSideChangedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *DialogTurnedRequest) GetConversationId() uint64 {
+func (x *DialogSideChangedRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *DialogTurnedRequest) GetTurn() uint32 {
+func (x *DialogSideChangedRequest) GetTurn() uint32 {
 	if x != nil {
 		return x.Turn
 	}
 	return 0
 }
 
-func (x *DialogTurnedRequest) GetPeer() string {
+func (x *DialogSideChangedRequest) GetPeer() string {
 	if x != nil {
 		return x.Peer
 	}
 	return ""
 }
 
-func (x *DialogTurnedRequest) GetUserId() string {
+func (x *DialogSideChangedRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *DialogTurnedRequest) GetSide() Side {
+func (x *DialogSideChangedRequest) GetSide() Side {
 	if x != nil {
 		return x.Side
 	}
 	return Side_SIDE_UNSPECIFIED
 }
 
-func (x *DialogTurnedRequest) GetGone() bool {
+func (x *DialogSideChangedRequest) GetGone() bool {
 	if x != nil {
 		return x.Gone
 	}
 	return false
 }
 
-func (x *DialogTurnedRequest) GetUnaware() bool {
+func (x *DialogSideChangedRequest) GetUnaware() bool {
 	if x != nil {
 		return x.Unaware
 	}
 	return false
 }
 
-func (x *DialogTurnedRequest) GetSilent() bool {
+func (x *DialogSideChangedRequest) GetSilent() bool {
 	if x != nil {
 		return x.Silent
 	}
 	return false
 }
 
-func (x *DialogTurnedRequest) GetAsks() bool {
+func (x *DialogSideChangedRequest) GetAsks() bool {
 	if x != nil {
 		return x.Asks
 	}
 	return false
 }
 
-type DialogTurnedResponse struct {
+type DialogSideChangedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DialogTurnedResponse) Reset() {
-	*x = DialogTurnedResponse{}
+func (x *DialogSideChangedResponse) Reset() {
+	*x = DialogSideChangedResponse{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogTurnedResponse) String() string {
+func (x *DialogSideChangedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogTurnedResponse) ProtoMessage() {}
+func (*DialogSideChangedResponse) ProtoMessage() {}
 
-func (x *DialogTurnedResponse) ProtoReflect() protoreflect.Message {
+func (x *DialogSideChangedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1735,32 +1735,32 @@ func (x *DialogTurnedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogTurnedResponse.ProtoReflect.Descriptor instead.
-func (*DialogTurnedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogSideChangedResponse.ProtoReflect.Descriptor instead.
+func (*DialogSideChangedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{26}
 }
 
-type DialogDesertedRequest struct {
+type DialogPeerErasedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *DialogDesertedRequest) Reset() {
-	*x = DialogDesertedRequest{}
+func (x *DialogPeerErasedRequest) Reset() {
+	*x = DialogPeerErasedRequest{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogDesertedRequest) String() string {
+func (x *DialogPeerErasedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogDesertedRequest) ProtoMessage() {}
+func (*DialogPeerErasedRequest) ProtoMessage() {}
 
-func (x *DialogDesertedRequest) ProtoReflect() protoreflect.Message {
+func (x *DialogPeerErasedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1772,38 +1772,38 @@ func (x *DialogDesertedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogDesertedRequest.ProtoReflect.Descriptor instead.
-func (*DialogDesertedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogPeerErasedRequest.ProtoReflect.Descriptor instead.
+func (*DialogPeerErasedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *DialogDesertedRequest) GetConversationId() uint64 {
+func (x *DialogPeerErasedRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type DialogDesertedResponse struct {
+type DialogPeerErasedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DialogDesertedResponse) Reset() {
-	*x = DialogDesertedResponse{}
+func (x *DialogPeerErasedResponse) Reset() {
+	*x = DialogPeerErasedResponse{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogDesertedResponse) String() string {
+func (x *DialogPeerErasedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogDesertedResponse) ProtoMessage() {}
+func (*DialogPeerErasedResponse) ProtoMessage() {}
 
-func (x *DialogDesertedResponse) ProtoReflect() protoreflect.Message {
+func (x *DialogPeerErasedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1815,12 +1815,12 @@ func (x *DialogDesertedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogDesertedResponse.ProtoReflect.Descriptor instead.
-func (*DialogDesertedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogPeerErasedResponse.ProtoReflect.Descriptor instead.
+func (*DialogPeerErasedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{28}
 }
 
-type DialogHidRequest struct {
+type SyncHiddenRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
@@ -1828,20 +1828,20 @@ type DialogHidRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *DialogHidRequest) Reset() {
-	*x = DialogHidRequest{}
+func (x *SyncHiddenRequest) Reset() {
+	*x = SyncHiddenRequest{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogHidRequest) String() string {
+func (x *SyncHiddenRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogHidRequest) ProtoMessage() {}
+func (*SyncHiddenRequest) ProtoMessage() {}
 
-func (x *DialogHidRequest) ProtoReflect() protoreflect.Message {
+func (x *SyncHiddenRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1853,45 +1853,45 @@ func (x *DialogHidRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogHidRequest.ProtoReflect.Descriptor instead.
-func (*DialogHidRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncHiddenRequest.ProtoReflect.Descriptor instead.
+func (*SyncHiddenRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *DialogHidRequest) GetConversationId() uint64 {
+func (x *SyncHiddenRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *DialogHidRequest) GetSeqs() []uint64 {
+func (x *SyncHiddenRequest) GetSeqs() []uint64 {
 	if x != nil {
 		return x.Seqs
 	}
 	return nil
 }
 
-type DialogHidResponse struct {
+type SyncHiddenResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DialogHidResponse) Reset() {
-	*x = DialogHidResponse{}
+func (x *SyncHiddenResponse) Reset() {
+	*x = SyncHiddenResponse{}
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DialogHidResponse) String() string {
+func (x *SyncHiddenResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DialogHidResponse) ProtoMessage() {}
+func (*SyncHiddenResponse) ProtoMessage() {}
 
-func (x *DialogHidResponse) ProtoReflect() protoreflect.Message {
+func (x *SyncHiddenResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_dialogs_dialogs_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1903,8 +1903,8 @@ func (x *DialogHidResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DialogHidResponse.ProtoReflect.Descriptor instead.
-func (*DialogHidResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncHiddenResponse.ProtoReflect.Descriptor instead.
+func (*SyncHiddenResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{30}
 }
 
@@ -2279,7 +2279,7 @@ type Dialog struct {
 	Peer     string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
 	JoinedAt int64                  `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
 	Seq      uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`                           // Seq of the join or leave event in the conversation.
-	Stamp    uint64                 `protobuf:"fixed64,5,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision uint64                 `protobuf:"fixed64,5,opt,name=revision,proto3" json:"revision,omitempty"`
 	Settings *DialogSettings        `protobuf:"bytes,6,opt,name=settings,proto3" json:"settings,omitempty"`
 	Came     uint64                 `protobuf:"varint,7,opt,name=came,proto3" json:"came,omitempty"`                   // Seq of the DialogJoined event in the user's own log.
 	Side     Side                   `protobuf:"varint,8,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // Of a direct conversation.
@@ -2348,9 +2348,9 @@ func (x *Dialog) GetSeq() uint64 {
 	return 0
 }
 
-func (x *Dialog) GetStamp() uint64 {
+func (x *Dialog) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
@@ -2394,7 +2394,7 @@ func (x *Dialog) GetSilent() bool {
 // that last synced before this commit must load the dialog from the beginning.
 type DialogEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stamp         uint64                 `protobuf:"fixed64,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2429,9 +2429,9 @@ func (*DialogEntry) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{39}
 }
 
-func (x *DialogEntry) GetStamp() uint64 {
+func (x *DialogEntry) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
@@ -2598,8 +2598,8 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x14\n" +
-	"\x12DialogLeftResponse\"\xfc\x01\n" +
-	"\x13DialogTurnedRequest\x12'\n" +
+	"\x12DialogLeftResponse\"\x81\x02\n" +
+	"\x18DialogSideChangedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x12\n" +
 	"\x04peer\x18\x03 \x01(\tR\x04peer\x12\x17\n" +
@@ -2608,15 +2608,15 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x04gone\x18\x06 \x01(\bR\x04gone\x12\x18\n" +
 	"\aunaware\x18\a \x01(\bR\aunaware\x12\x16\n" +
 	"\x06silent\x18\b \x01(\bR\x06silent\x12\x12\n" +
-	"\x04asks\x18\t \x01(\bR\x04asks\"\x16\n" +
-	"\x14DialogTurnedResponse\"@\n" +
-	"\x15DialogDesertedRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16DialogDesertedResponse\"O\n" +
-	"\x10DialogHidRequest\x12'\n" +
+	"\x04asks\x18\t \x01(\bR\x04asks\"\x1b\n" +
+	"\x19DialogSideChangedResponse\"B\n" +
+	"\x17DialogPeerErasedRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x1a\n" +
+	"\x18DialogPeerErasedResponse\"P\n" +
+	"\x11SyncHiddenRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x13\n" +
-	"\x11DialogHidResponse\"j\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x14\n" +
+	"\x12SyncHiddenResponse\"j\n" +
 	"\x14DialogMentionRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
@@ -2642,23 +2642,23 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\tMentioned\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:\n" +
-	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xf7\x02\n" +
+	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xfd\x02\n" +
 	"\x06Dialog\x12\x12\n" +
 	"\x04left\x18\x01 \x01(\bR\x04left\x12\x12\n" +
 	"\x04peer\x18\x02 \x01(\tR\x04peer\x12\x1b\n" +
 	"\tjoined_at\x18\x03 \x01(\x03R\bjoinedAt\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x1a\n" +
-	"\x05stamp\x18\x05 \x01(\x06B\x04\xb0\xb5\x18\x01R\x05stamp\x123\n" +
+	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12 \n" +
+	"\brevision\x18\x05 \x01(\x06B\x04\xb0\xb5\x18\x01R\brevision\x123\n" +
 	"\bsettings\x18\x06 \x01(\v2\x17.kith.v1.DialogSettingsR\bsettings\x12\x12\n" +
 	"\x04came\x18\a \x01(\x04R\x04came\x12!\n" +
 	"\x04side\x18\b \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x18\n" +
 	"\x04turn\x18\t \x01(\rB\x04\xb0\xb5\x18\x01R\x04turn\x12\x16\n" +
 	"\x06silent\x18\n" +
-	" \x01(\bR\x06silent:\\\x9a\xb5\x18X\b \x1a@to list their conversations and to connect their devices to them*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"b\n" +
-	"\vDialogEntry\x12\x14\n" +
-	"\x05stamp\x18\x01 \x01(\x06R\x05stamp:=\x9a\xb5\x189\b!\x1a*to know what a device of theirs has missed0\x018\x01@\x01J\x01\x04X\x01\"j\n" +
+	" \x01(\bR\x06silent:\\\x9a\xb5\x18X\b \x1a@to list their conversations and to connect their devices to them*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"h\n" +
+	"\vDialogEntry\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x06R\brevision:=\x9a\xb5\x189\b!\x1a*to know what a device of theirs has missed0\x018\x01@\x01J\x01\x04X\x01\"j\n" +
 	"\rPinnedDialogs\x12)\n" +
-	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\xe4\b\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\x82\t\n" +
 	"\aDialogs\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListDialogsRequest\x1a\x1c.kith.v1.ListDialogsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
 	"\x04Sync\x12\x14.kith.v1.SyncRequest\x1a\x15.kith.v1.SyncResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
@@ -2674,11 +2674,13 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x06Joined\x12\x1c.kith.v1.DialogJoinedRequest\x1a\x1d.kith.v1.DialogJoinedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\x04Left\x12\x1a.kith.v1.DialogLeftRequest\x1a\x1b.kith.v1.DialogLeftResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
-	"\x06Turned\x12\x1c.kith.v1.DialogTurnedRequest\x1a\x1d.kith.v1.DialogTurnedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Y\n" +
-	"\bDeserted\x12\x1e.kith.v1.DialogDesertedRequest\x1a\x1f.kith.v1.DialogDesertedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12H\n" +
-	"\x03Hid\x12\x19.kith.v1.DialogHidRequest\x1a\x1a.kith.v1.DialogHidResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12`\n" +
+	"\vSideChanged\x12!.kith.v1.DialogSideChangedRequest\x1a\".kith.v1.DialogSideChangedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12_\n" +
+	"\n" +
+	"PeerErased\x12 .kith.v1.DialogPeerErasedRequest\x1a!.kith.v1.DialogPeerErasedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
+	"\n" +
+	"SyncHidden\x12\x1a.kith.v1.SyncHiddenRequest\x1a\x1b.kith.v1.SyncHiddenResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\aMention\x12\x1d.kith.v1.DialogMentionRequest\x1a\x1e.kith.v1.DialogMentionResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
@@ -2697,53 +2699,53 @@ func file_actors_feature_dialogs_dialogs_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_dialogs_dialogs_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_actors_feature_dialogs_dialogs_proto_goTypes = []any{
-	(*ListDialogsRequest)(nil),     // 0: kith.v1.ListDialogsRequest
-	(*ListDialogsResponse)(nil),    // 1: kith.v1.ListDialogsResponse
-	(*DialogItem)(nil),             // 2: kith.v1.DialogItem
-	(*UnreadTotals)(nil),           // 3: kith.v1.UnreadTotals
-	(*DialogSettings)(nil),         // 4: kith.v1.DialogSettings
-	(*Draft)(nil),                  // 5: kith.v1.Draft
-	(*SyncRequest)(nil),            // 6: kith.v1.SyncRequest
-	(*SyncResponse)(nil),           // 7: kith.v1.SyncResponse
-	(*SyncedDialog)(nil),           // 8: kith.v1.SyncedDialog
-	(*SetPinnedRequest)(nil),       // 9: kith.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),      // 10: kith.v1.SetPinnedResponse
-	(*SetMutedRequest)(nil),        // 11: kith.v1.SetMutedRequest
-	(*SetMutedResponse)(nil),       // 12: kith.v1.SetMutedResponse
-	(*SetArchivedRequest)(nil),     // 13: kith.v1.SetArchivedRequest
-	(*SetArchivedResponse)(nil),    // 14: kith.v1.SetArchivedResponse
-	(*SetHiddenRequest)(nil),       // 15: kith.v1.SetHiddenRequest
-	(*SetHiddenResponse)(nil),      // 16: kith.v1.SetHiddenResponse
-	(*SetDraftRequest)(nil),        // 17: kith.v1.SetDraftRequest
-	(*SetDraftResponse)(nil),       // 18: kith.v1.SetDraftResponse
-	(*MarkUnreadRequest)(nil),      // 19: kith.v1.MarkUnreadRequest
-	(*MarkUnreadResponse)(nil),     // 20: kith.v1.MarkUnreadResponse
-	(*DialogJoinedRequest)(nil),    // 21: kith.v1.DialogJoinedRequest
-	(*DialogJoinedResponse)(nil),   // 22: kith.v1.DialogJoinedResponse
-	(*DialogLeftRequest)(nil),      // 23: kith.v1.DialogLeftRequest
-	(*DialogLeftResponse)(nil),     // 24: kith.v1.DialogLeftResponse
-	(*DialogTurnedRequest)(nil),    // 25: kith.v1.DialogTurnedRequest
-	(*DialogTurnedResponse)(nil),   // 26: kith.v1.DialogTurnedResponse
-	(*DialogDesertedRequest)(nil),  // 27: kith.v1.DialogDesertedRequest
-	(*DialogDesertedResponse)(nil), // 28: kith.v1.DialogDesertedResponse
-	(*DialogHidRequest)(nil),       // 29: kith.v1.DialogHidRequest
-	(*DialogHidResponse)(nil),      // 30: kith.v1.DialogHidResponse
-	(*DialogMentionRequest)(nil),   // 31: kith.v1.DialogMentionRequest
-	(*DialogMentionResponse)(nil),  // 32: kith.v1.DialogMentionResponse
-	(*DialogJoined)(nil),           // 33: kith.v1.DialogJoined
-	(*DialogLeft)(nil),             // 34: kith.v1.DialogLeft
-	(*MessagesHidden)(nil),         // 35: kith.v1.MessagesHidden
-	(*DialogChanged)(nil),          // 36: kith.v1.DialogChanged
-	(*Mentioned)(nil),              // 37: kith.v1.Mentioned
-	(*Dialog)(nil),                 // 38: kith.v1.Dialog
-	(*DialogEntry)(nil),            // 39: kith.v1.DialogEntry
-	(*PinnedDialogs)(nil),          // 40: kith.v1.PinnedDialogs
-	(*PersonItem)(nil),             // 41: kith.v1.PersonItem
-	(*DialogState)(nil),            // 42: kith.v1.DialogState
-	(*DialogInfo)(nil),             // 43: kith.v1.DialogInfo
-	(Side)(0),                      // 44: kith.v1.Side
-	(*TextEntity)(nil),             // 45: kith.v1.TextEntity
-	(*Event)(nil),                  // 46: kith.v1.Event
+	(*ListDialogsRequest)(nil),        // 0: kith.v1.ListDialogsRequest
+	(*ListDialogsResponse)(nil),       // 1: kith.v1.ListDialogsResponse
+	(*DialogItem)(nil),                // 2: kith.v1.DialogItem
+	(*UnreadTotals)(nil),              // 3: kith.v1.UnreadTotals
+	(*DialogSettings)(nil),            // 4: kith.v1.DialogSettings
+	(*Draft)(nil),                     // 5: kith.v1.Draft
+	(*SyncRequest)(nil),               // 6: kith.v1.SyncRequest
+	(*SyncResponse)(nil),              // 7: kith.v1.SyncResponse
+	(*SyncedDialog)(nil),              // 8: kith.v1.SyncedDialog
+	(*SetPinnedRequest)(nil),          // 9: kith.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),         // 10: kith.v1.SetPinnedResponse
+	(*SetMutedRequest)(nil),           // 11: kith.v1.SetMutedRequest
+	(*SetMutedResponse)(nil),          // 12: kith.v1.SetMutedResponse
+	(*SetArchivedRequest)(nil),        // 13: kith.v1.SetArchivedRequest
+	(*SetArchivedResponse)(nil),       // 14: kith.v1.SetArchivedResponse
+	(*SetHiddenRequest)(nil),          // 15: kith.v1.SetHiddenRequest
+	(*SetHiddenResponse)(nil),         // 16: kith.v1.SetHiddenResponse
+	(*SetDraftRequest)(nil),           // 17: kith.v1.SetDraftRequest
+	(*SetDraftResponse)(nil),          // 18: kith.v1.SetDraftResponse
+	(*MarkUnreadRequest)(nil),         // 19: kith.v1.MarkUnreadRequest
+	(*MarkUnreadResponse)(nil),        // 20: kith.v1.MarkUnreadResponse
+	(*DialogJoinedRequest)(nil),       // 21: kith.v1.DialogJoinedRequest
+	(*DialogJoinedResponse)(nil),      // 22: kith.v1.DialogJoinedResponse
+	(*DialogLeftRequest)(nil),         // 23: kith.v1.DialogLeftRequest
+	(*DialogLeftResponse)(nil),        // 24: kith.v1.DialogLeftResponse
+	(*DialogSideChangedRequest)(nil),  // 25: kith.v1.DialogSideChangedRequest
+	(*DialogSideChangedResponse)(nil), // 26: kith.v1.DialogSideChangedResponse
+	(*DialogPeerErasedRequest)(nil),   // 27: kith.v1.DialogPeerErasedRequest
+	(*DialogPeerErasedResponse)(nil),  // 28: kith.v1.DialogPeerErasedResponse
+	(*SyncHiddenRequest)(nil),         // 29: kith.v1.SyncHiddenRequest
+	(*SyncHiddenResponse)(nil),        // 30: kith.v1.SyncHiddenResponse
+	(*DialogMentionRequest)(nil),      // 31: kith.v1.DialogMentionRequest
+	(*DialogMentionResponse)(nil),     // 32: kith.v1.DialogMentionResponse
+	(*DialogJoined)(nil),              // 33: kith.v1.DialogJoined
+	(*DialogLeft)(nil),                // 34: kith.v1.DialogLeft
+	(*MessagesHidden)(nil),            // 35: kith.v1.MessagesHidden
+	(*DialogChanged)(nil),             // 36: kith.v1.DialogChanged
+	(*Mentioned)(nil),                 // 37: kith.v1.Mentioned
+	(*Dialog)(nil),                    // 38: kith.v1.Dialog
+	(*DialogEntry)(nil),               // 39: kith.v1.DialogEntry
+	(*PinnedDialogs)(nil),             // 40: kith.v1.PinnedDialogs
+	(*PersonItem)(nil),                // 41: kith.v1.PersonItem
+	(*DialogState)(nil),               // 42: kith.v1.DialogState
+	(*DialogInfo)(nil),                // 43: kith.v1.DialogInfo
+	(Side)(0),                         // 44: kith.v1.Side
+	(*TextEntity)(nil),                // 45: kith.v1.TextEntity
+	(*Event)(nil),                     // 46: kith.v1.Event
 }
 var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.ListDialogsResponse.dialogs:type_name -> kith.v1.DialogItem
@@ -2760,7 +2762,7 @@ var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	2,  // 11: kith.v1.SyncedDialog.dialog:type_name -> kith.v1.DialogItem
 	46, // 12: kith.v1.SyncedDialog.events:type_name -> kith.v1.Event
 	45, // 13: kith.v1.SetDraftRequest.entities:type_name -> kith.v1.TextEntity
-	44, // 14: kith.v1.DialogTurnedRequest.side:type_name -> kith.v1.Side
+	44, // 14: kith.v1.DialogSideChangedRequest.side:type_name -> kith.v1.Side
 	44, // 15: kith.v1.DialogJoined.side:type_name -> kith.v1.Side
 	4,  // 16: kith.v1.Dialog.settings:type_name -> kith.v1.DialogSettings
 	44, // 17: kith.v1.Dialog.side:type_name -> kith.v1.Side
@@ -2774,9 +2776,9 @@ var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	19, // 25: kith.v1.Dialogs.MarkUnread:input_type -> kith.v1.MarkUnreadRequest
 	21, // 26: kith.v1.Dialogs.Joined:input_type -> kith.v1.DialogJoinedRequest
 	23, // 27: kith.v1.Dialogs.Left:input_type -> kith.v1.DialogLeftRequest
-	25, // 28: kith.v1.Dialogs.Turned:input_type -> kith.v1.DialogTurnedRequest
-	27, // 29: kith.v1.Dialogs.Deserted:input_type -> kith.v1.DialogDesertedRequest
-	29, // 30: kith.v1.Dialogs.Hid:input_type -> kith.v1.DialogHidRequest
+	25, // 28: kith.v1.Dialogs.SideChanged:input_type -> kith.v1.DialogSideChangedRequest
+	27, // 29: kith.v1.Dialogs.PeerErased:input_type -> kith.v1.DialogPeerErasedRequest
+	29, // 30: kith.v1.Dialogs.SyncHidden:input_type -> kith.v1.SyncHiddenRequest
 	31, // 31: kith.v1.Dialogs.Mention:input_type -> kith.v1.DialogMentionRequest
 	1,  // 32: kith.v1.Dialogs.List:output_type -> kith.v1.ListDialogsResponse
 	7,  // 33: kith.v1.Dialogs.Sync:output_type -> kith.v1.SyncResponse
@@ -2788,9 +2790,9 @@ var file_actors_feature_dialogs_dialogs_proto_depIdxs = []int32{
 	20, // 39: kith.v1.Dialogs.MarkUnread:output_type -> kith.v1.MarkUnreadResponse
 	22, // 40: kith.v1.Dialogs.Joined:output_type -> kith.v1.DialogJoinedResponse
 	24, // 41: kith.v1.Dialogs.Left:output_type -> kith.v1.DialogLeftResponse
-	26, // 42: kith.v1.Dialogs.Turned:output_type -> kith.v1.DialogTurnedResponse
-	28, // 43: kith.v1.Dialogs.Deserted:output_type -> kith.v1.DialogDesertedResponse
-	30, // 44: kith.v1.Dialogs.Hid:output_type -> kith.v1.DialogHidResponse
+	26, // 42: kith.v1.Dialogs.SideChanged:output_type -> kith.v1.DialogSideChangedResponse
+	28, // 43: kith.v1.Dialogs.PeerErased:output_type -> kith.v1.DialogPeerErasedResponse
+	30, // 44: kith.v1.Dialogs.SyncHidden:output_type -> kith.v1.SyncHiddenResponse
 	32, // 45: kith.v1.Dialogs.Mention:output_type -> kith.v1.DialogMentionResponse
 	32, // [32:46] is the sub-list for method output_type
 	18, // [18:32] is the sub-list for method input_type

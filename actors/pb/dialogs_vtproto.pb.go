@@ -545,11 +545,11 @@ func (m *DialogLeftResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogTurnedRequest) CloneVT() *DialogTurnedRequest {
+func (m *DialogSideChangedRequest) CloneVT() *DialogSideChangedRequest {
 	if m == nil {
-		return (*DialogTurnedRequest)(nil)
+		return (*DialogSideChangedRequest)(nil)
 	}
-	r := new(DialogTurnedRequest)
+	r := new(DialogSideChangedRequest)
 	r.ConversationId = m.ConversationId
 	r.Turn = m.Turn
 	r.Peer = m.Peer
@@ -566,15 +566,15 @@ func (m *DialogTurnedRequest) CloneVT() *DialogTurnedRequest {
 	return r
 }
 
-func (m *DialogTurnedRequest) CloneMessageVT() proto.Message {
+func (m *DialogSideChangedRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogTurnedResponse) CloneVT() *DialogTurnedResponse {
+func (m *DialogSideChangedResponse) CloneVT() *DialogSideChangedResponse {
 	if m == nil {
-		return (*DialogTurnedResponse)(nil)
+		return (*DialogSideChangedResponse)(nil)
 	}
-	r := new(DialogTurnedResponse)
+	r := new(DialogSideChangedResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -582,15 +582,15 @@ func (m *DialogTurnedResponse) CloneVT() *DialogTurnedResponse {
 	return r
 }
 
-func (m *DialogTurnedResponse) CloneMessageVT() proto.Message {
+func (m *DialogSideChangedResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogDesertedRequest) CloneVT() *DialogDesertedRequest {
+func (m *DialogPeerErasedRequest) CloneVT() *DialogPeerErasedRequest {
 	if m == nil {
-		return (*DialogDesertedRequest)(nil)
+		return (*DialogPeerErasedRequest)(nil)
 	}
-	r := new(DialogDesertedRequest)
+	r := new(DialogPeerErasedRequest)
 	r.ConversationId = m.ConversationId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -599,15 +599,15 @@ func (m *DialogDesertedRequest) CloneVT() *DialogDesertedRequest {
 	return r
 }
 
-func (m *DialogDesertedRequest) CloneMessageVT() proto.Message {
+func (m *DialogPeerErasedRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogDesertedResponse) CloneVT() *DialogDesertedResponse {
+func (m *DialogPeerErasedResponse) CloneVT() *DialogPeerErasedResponse {
 	if m == nil {
-		return (*DialogDesertedResponse)(nil)
+		return (*DialogPeerErasedResponse)(nil)
 	}
-	r := new(DialogDesertedResponse)
+	r := new(DialogPeerErasedResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -615,15 +615,15 @@ func (m *DialogDesertedResponse) CloneVT() *DialogDesertedResponse {
 	return r
 }
 
-func (m *DialogDesertedResponse) CloneMessageVT() proto.Message {
+func (m *DialogPeerErasedResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogHidRequest) CloneVT() *DialogHidRequest {
+func (m *SyncHiddenRequest) CloneVT() *SyncHiddenRequest {
 	if m == nil {
-		return (*DialogHidRequest)(nil)
+		return (*SyncHiddenRequest)(nil)
 	}
-	r := new(DialogHidRequest)
+	r := new(SyncHiddenRequest)
 	r.ConversationId = m.ConversationId
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
@@ -637,15 +637,15 @@ func (m *DialogHidRequest) CloneVT() *DialogHidRequest {
 	return r
 }
 
-func (m *DialogHidRequest) CloneMessageVT() proto.Message {
+func (m *SyncHiddenRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DialogHidResponse) CloneVT() *DialogHidResponse {
+func (m *SyncHiddenResponse) CloneVT() *SyncHiddenResponse {
 	if m == nil {
-		return (*DialogHidResponse)(nil)
+		return (*SyncHiddenResponse)(nil)
 	}
-	r := new(DialogHidResponse)
+	r := new(SyncHiddenResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -653,7 +653,7 @@ func (m *DialogHidResponse) CloneVT() *DialogHidResponse {
 	return r
 }
 
-func (m *DialogHidResponse) CloneMessageVT() proto.Message {
+func (m *SyncHiddenResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -795,7 +795,7 @@ func (m *Dialog) CloneVT() *Dialog {
 	r.Peer = m.Peer
 	r.JoinedAt = m.JoinedAt
 	r.Seq = m.Seq
-	r.Stamp = m.Stamp
+	r.Revision = m.Revision
 	r.Settings = m.Settings.CloneVT()
 	r.Came = m.Came
 	r.Side = m.Side
@@ -817,7 +817,7 @@ func (m *DialogEntry) CloneVT() *DialogEntry {
 		return (*DialogEntry)(nil)
 	}
 	r := new(DialogEntry)
-	r.Stamp = m.Stamp
+	r.Revision = m.Revision
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2286,7 +2286,7 @@ func (m *DialogLeftResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogTurnedRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogSideChangedRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2299,12 +2299,12 @@ func (m *DialogTurnedRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogTurnedRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogSideChangedRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogTurnedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogSideChangedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2388,7 +2388,7 @@ func (m *DialogTurnedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogTurnedResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogSideChangedResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2401,12 +2401,12 @@ func (m *DialogTurnedResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogTurnedResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogSideChangedResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogTurnedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogSideChangedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2421,7 +2421,7 @@ func (m *DialogTurnedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogDesertedRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogPeerErasedRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2434,12 +2434,12 @@ func (m *DialogDesertedRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogDesertedRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogPeerErasedRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogDesertedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogPeerErasedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2459,7 +2459,7 @@ func (m *DialogDesertedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogDesertedResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogPeerErasedResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2472,12 +2472,12 @@ func (m *DialogDesertedResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogDesertedResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogPeerErasedResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogDesertedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogPeerErasedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2492,7 +2492,7 @@ func (m *DialogDesertedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogHidRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *SyncHiddenRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2505,12 +2505,12 @@ func (m *DialogHidRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogHidRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *SyncHiddenRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogHidRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *SyncHiddenRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2550,7 +2550,7 @@ func (m *DialogHidRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *DialogHidResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *SyncHiddenResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2563,12 +2563,12 @@ func (m *DialogHidResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DialogHidResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *SyncHiddenResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DialogHidResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *SyncHiddenResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2965,9 +2965,9 @@ func (m *Dialog) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x32
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Stamp))
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Revision))
 		i--
 		dAtA[i] = 0x29
 	}
@@ -3031,9 +3031,9 @@ func (m *DialogEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Stamp))
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Revision))
 		i--
 		dAtA[i] = 0x9
 	}
@@ -3627,7 +3627,7 @@ func (m *DialogLeftResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogTurnedRequest) SizeVT() (n int) {
+func (m *DialogSideChangedRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3666,7 +3666,7 @@ func (m *DialogTurnedRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogTurnedResponse) SizeVT() (n int) {
+func (m *DialogSideChangedResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3676,7 +3676,7 @@ func (m *DialogTurnedResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogDesertedRequest) SizeVT() (n int) {
+func (m *DialogPeerErasedRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3689,7 +3689,7 @@ func (m *DialogDesertedRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogDesertedResponse) SizeVT() (n int) {
+func (m *DialogPeerErasedResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3699,7 +3699,7 @@ func (m *DialogDesertedResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogHidRequest) SizeVT() (n int) {
+func (m *SyncHiddenRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3719,7 +3719,7 @@ func (m *DialogHidRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *DialogHidResponse) SizeVT() (n int) {
+func (m *SyncHiddenResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3864,7 +3864,7 @@ func (m *Dialog) SizeVT() (n int) {
 	if m.Seq != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Seq))
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		n += 9
 	}
 	if m.Settings != nil {
@@ -3893,7 +3893,7 @@ func (m *DialogEntry) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		n += 9
 	}
 	n += len(m.unknownFields)
@@ -7183,7 +7183,7 @@ func (m *DialogLeftResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogTurnedRequest) UnmarshalVT(dAtA []byte) error {
+func (m *DialogSideChangedRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7206,10 +7206,10 @@ func (m *DialogTurnedRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogTurnedRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogSideChangedRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogTurnedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogSideChangedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7435,7 +7435,7 @@ func (m *DialogTurnedRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogTurnedResponse) UnmarshalVT(dAtA []byte) error {
+func (m *DialogSideChangedResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7458,10 +7458,10 @@ func (m *DialogTurnedResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogTurnedResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogSideChangedResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogTurnedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogSideChangedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -7486,7 +7486,7 @@ func (m *DialogTurnedResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogDesertedRequest) UnmarshalVT(dAtA []byte) error {
+func (m *DialogPeerErasedRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7509,10 +7509,10 @@ func (m *DialogDesertedRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogDesertedRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogPeerErasedRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogDesertedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogPeerErasedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7556,7 +7556,7 @@ func (m *DialogDesertedRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogDesertedResponse) UnmarshalVT(dAtA []byte) error {
+func (m *DialogPeerErasedResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7579,10 +7579,10 @@ func (m *DialogDesertedResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogDesertedResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogPeerErasedResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogDesertedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogPeerErasedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -7607,7 +7607,7 @@ func (m *DialogDesertedResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogHidRequest) UnmarshalVT(dAtA []byte) error {
+func (m *SyncHiddenRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7630,10 +7630,10 @@ func (m *DialogHidRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogHidRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: SyncHiddenRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogHidRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: SyncHiddenRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7753,7 +7753,7 @@ func (m *DialogHidRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DialogHidResponse) UnmarshalVT(dAtA []byte) error {
+func (m *SyncHiddenResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7776,10 +7776,10 @@ func (m *DialogHidResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DialogHidResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: SyncHiddenResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DialogHidResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: SyncHiddenResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -8625,13 +8625,13 @@ func (m *Dialog) UnmarshalVT(dAtA []byte) error {
 			}
 		case 5:
 			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			if (iNdEx + 8) > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Stamp = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			m.Revision = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		case 6:
 			if wireType != 2 {
@@ -8799,13 +8799,13 @@ func (m *DialogEntry) UnmarshalVT(dAtA []byte) error {
 		switch fieldNum {
 		case 1:
 			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			if (iNdEx + 8) > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Stamp = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			m.Revision = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		default:
 			iNdEx = preIndex

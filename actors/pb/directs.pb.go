@@ -407,7 +407,7 @@ func (x *ClearDirectResponse) GetSeq() uint64 {
 	return 0
 }
 
-type ApproachDirectRequest struct {
+type CheckDirectAccessRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in OpenDirectRequest.
@@ -415,20 +415,20 @@ type ApproachDirectRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ApproachDirectRequest) Reset() {
-	*x = ApproachDirectRequest{}
+func (x *CheckDirectAccessRequest) Reset() {
+	*x = CheckDirectAccessRequest{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApproachDirectRequest) String() string {
+func (x *CheckDirectAccessRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApproachDirectRequest) ProtoMessage() {}
+func (*CheckDirectAccessRequest) ProtoMessage() {}
 
-func (x *ApproachDirectRequest) ProtoReflect() protoreflect.Message {
+func (x *CheckDirectAccessRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -440,26 +440,26 @@ func (x *ApproachDirectRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApproachDirectRequest.ProtoReflect.Descriptor instead.
-func (*ApproachDirectRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckDirectAccessRequest.ProtoReflect.Descriptor instead.
+func (*CheckDirectAccessRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *ApproachDirectRequest) GetUserId() string {
+func (x *CheckDirectAccessRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *ApproachDirectRequest) GetConversationId() uint64 {
+func (x *CheckDirectAccessRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type ApproachDirectResponse struct {
+type CheckDirectAccessResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Side  Side                   `protobuf:"varint,1,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
 	// If the user had neither blocked nor excepted the other person, they would be asked.
@@ -471,20 +471,20 @@ type ApproachDirectResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ApproachDirectResponse) Reset() {
-	*x = ApproachDirectResponse{}
+func (x *CheckDirectAccessResponse) Reset() {
+	*x = CheckDirectAccessResponse{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApproachDirectResponse) String() string {
+func (x *CheckDirectAccessResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApproachDirectResponse) ProtoMessage() {}
+func (*CheckDirectAccessResponse) ProtoMessage() {}
 
-func (x *ApproachDirectResponse) ProtoReflect() protoreflect.Message {
+func (x *CheckDirectAccessResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -496,40 +496,40 @@ func (x *ApproachDirectResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApproachDirectResponse.ProtoReflect.Descriptor instead.
-func (*ApproachDirectResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckDirectAccessResponse.ProtoReflect.Descriptor instead.
+func (*CheckDirectAccessResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *ApproachDirectResponse) GetSide() Side {
+func (x *CheckDirectAccessResponse) GetSide() Side {
 	if x != nil {
 		return x.Side
 	}
 	return Side_SIDE_UNSPECIFIED
 }
 
-func (x *ApproachDirectResponse) GetAsks() bool {
+func (x *CheckDirectAccessResponse) GetAsks() bool {
 	if x != nil {
 		return x.Asks
 	}
 	return false
 }
 
-func (x *ApproachDirectResponse) GetSeq() uint64 {
+func (x *CheckDirectAccessResponse) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ApproachDirectResponse) GetByGroup() bool {
+func (x *CheckDirectAccessResponse) GetByGroup() bool {
 	if x != nil {
 		return x.ByGroup
 	}
 	return false
 }
 
-func (x *ApproachDirectResponse) GetTooMany() bool {
+func (x *CheckDirectAccessResponse) GetTooMany() bool {
 	if x != nil {
 		return x.TooMany
 	}
@@ -688,8 +688,8 @@ func (*CountRequestResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
 }
 
-// ShutDirectRequest names the other person. The caller is the one who has changed their mind.
-type ShutDirectRequest struct {
+// SetDirectBlockedRequest names the other person. The caller is the one who has changed their mind.
+type SetDirectBlockedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Blocked       bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
@@ -699,20 +699,20 @@ type ShutDirectRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShutDirectRequest) Reset() {
-	*x = ShutDirectRequest{}
+func (x *SetDirectBlockedRequest) Reset() {
+	*x = SetDirectBlockedRequest{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShutDirectRequest) String() string {
+func (x *SetDirectBlockedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShutDirectRequest) ProtoMessage() {}
+func (*SetDirectBlockedRequest) ProtoMessage() {}
 
-func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
+func (x *SetDirectBlockedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -724,59 +724,59 @@ func (x *ShutDirectRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShutDirectRequest.ProtoReflect.Descriptor instead.
-func (*ShutDirectRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetDirectBlockedRequest.ProtoReflect.Descriptor instead.
+func (*SetDirectBlockedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *ShutDirectRequest) GetUserId() string {
+func (x *SetDirectBlockedRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *ShutDirectRequest) GetBlocked() bool {
+func (x *SetDirectBlockedRequest) GetBlocked() bool {
 	if x != nil {
 		return x.Blocked
 	}
 	return false
 }
 
-func (x *ShutDirectRequest) GetSeq() uint64 {
+func (x *SetDirectBlockedRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ShutDirectRequest) GetSide() Side {
+func (x *SetDirectBlockedRequest) GetSide() Side {
 	if x != nil {
 		return x.Side
 	}
 	return Side_SIDE_UNSPECIFIED
 }
 
-type ShutDirectResponse struct {
+type SetDirectBlockedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShutDirectResponse) Reset() {
-	*x = ShutDirectResponse{}
+func (x *SetDirectBlockedResponse) Reset() {
+	*x = SetDirectBlockedResponse{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShutDirectResponse) String() string {
+func (x *SetDirectBlockedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShutDirectResponse) ProtoMessage() {}
+func (*SetDirectBlockedResponse) ProtoMessage() {}
 
-func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
+func (x *SetDirectBlockedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -788,8 +788,8 @@ func (x *ShutDirectResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShutDirectResponse.ProtoReflect.Descriptor instead.
-func (*ShutDirectResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetDirectBlockedResponse.ProtoReflect.Descriptor instead.
+func (*SetDirectBlockedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{15}
 }
 
@@ -873,27 +873,27 @@ func (*ReviewDirectsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{17}
 }
 
-type WardOffRequest struct {
+type CloseForMinorRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WardOffRequest) Reset() {
-	*x = WardOffRequest{}
+func (x *CloseForMinorRequest) Reset() {
+	*x = CloseForMinorRequest{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WardOffRequest) String() string {
+func (x *CloseForMinorRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WardOffRequest) ProtoMessage() {}
+func (*CloseForMinorRequest) ProtoMessage() {}
 
-func (x *WardOffRequest) ProtoReflect() protoreflect.Message {
+func (x *CloseForMinorRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -905,39 +905,39 @@ func (x *WardOffRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WardOffRequest.ProtoReflect.Descriptor instead.
-func (*WardOffRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CloseForMinorRequest.ProtoReflect.Descriptor instead.
+func (*CloseForMinorRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *WardOffRequest) GetUserId() string {
+func (x *CloseForMinorRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type WardOffResponse struct {
+type CloseForMinorResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Closed        bool                   `protobuf:"varint,1,opt,name=closed,proto3" json:"closed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WardOffResponse) Reset() {
-	*x = WardOffResponse{}
+func (x *CloseForMinorResponse) Reset() {
+	*x = CloseForMinorResponse{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WardOffResponse) String() string {
+func (x *CloseForMinorResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WardOffResponse) ProtoMessage() {}
+func (*CloseForMinorResponse) ProtoMessage() {}
 
-func (x *WardOffResponse) ProtoReflect() protoreflect.Message {
+func (x *CloseForMinorResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -949,12 +949,12 @@ func (x *WardOffResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WardOffResponse.ProtoReflect.Descriptor instead.
-func (*WardOffResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CloseForMinorResponse.ProtoReflect.Descriptor instead.
+func (*CloseForMinorResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *WardOffResponse) GetClosed() bool {
+func (x *CloseForMinorResponse) GetClosed() bool {
 	if x != nil {
 		return x.Closed
 	}
@@ -1006,9 +1006,9 @@ func (x *DirectOpened) GetUserIds() []string {
 	return nil
 }
 
-// A DirectDoor contains what one of two people has decided about the other. It exists before
+// A DirectAccess contains what one of two people has decided about the other. It exists before
 // their conversation does, so that an opening which was allowed a moment ago still meets a block.
-type DirectDoor struct {
+type DirectAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Blocked       bool                   `protobuf:"varint,1,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                     // Seq of the last block or unblock in the user's log.
@@ -1018,20 +1018,20 @@ type DirectDoor struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DirectDoor) Reset() {
-	*x = DirectDoor{}
+func (x *DirectAccess) Reset() {
+	*x = DirectAccess{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DirectDoor) String() string {
+func (x *DirectAccess) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DirectDoor) ProtoMessage() {}
+func (*DirectAccess) ProtoMessage() {}
 
-func (x *DirectDoor) ProtoReflect() protoreflect.Message {
+func (x *DirectAccess) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1043,61 +1043,61 @@ func (x *DirectDoor) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DirectDoor.ProtoReflect.Descriptor instead.
-func (*DirectDoor) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectAccess.ProtoReflect.Descriptor instead.
+func (*DirectAccess) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *DirectDoor) GetBlocked() bool {
+func (x *DirectAccess) GetBlocked() bool {
 	if x != nil {
 		return x.Blocked
 	}
 	return false
 }
 
-func (x *DirectDoor) GetSeq() uint64 {
+func (x *DirectAccess) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *DirectDoor) GetSide() Side {
+func (x *DirectAccess) GetSide() Side {
 	if x != nil {
 		return x.Side
 	}
 	return Side_SIDE_UNSPECIFIED
 }
 
-func (x *DirectDoor) GetDeclined() bool {
+func (x *DirectAccess) GetDeclined() bool {
 	if x != nil {
 		return x.Declined
 	}
 	return false
 }
 
-// RequestsMade says how many strangers the user has asked lately: for a direct conversation, or to follow them.
-type RequestsMade struct {
+// RequestQuota says how many strangers the user has asked lately: for a direct conversation, or to follow them.
+type RequestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RequestsMade) Reset() {
-	*x = RequestsMade{}
+func (x *RequestQuota) Reset() {
+	*x = RequestQuota{}
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RequestsMade) String() string {
+func (x *RequestQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RequestsMade) ProtoMessage() {}
+func (*RequestQuota) ProtoMessage() {}
 
-func (x *RequestsMade) ProtoReflect() protoreflect.Message {
+func (x *RequestQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_directs_directs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1109,12 +1109,12 @@ func (x *RequestsMade) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RequestsMade.ProtoReflect.Descriptor instead.
-func (*RequestsMade) Descriptor() ([]byte, []int) {
+// Deprecated: Use RequestQuota.ProtoReflect.Descriptor instead.
+func (*RequestQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *RequestsMade) GetCountsUntil() int64 {
+func (x *RequestQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -1149,11 +1149,11 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +
 	"\x13ClearDirectResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"Y\n" +
-	"\x15ApproachDirectRequest\x12\x17\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\\\n" +
+	"\x18CheckDirectAccessRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x97\x01\n" +
-	"\x16ApproachDirectResponse\x12!\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x9a\x01\n" +
+	"\x19CheckDirectAccessResponse\x12!\n" +
 	"\x04side\x18\x01 \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x19\n" +
@@ -1163,45 +1163,45 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x12MayRequestResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x15\n" +
 	"\x13CountRequestRequest\"\x16\n" +
-	"\x14CountRequestResponse\"{\n" +
-	"\x11ShutDirectRequest\x12\x17\n" +
+	"\x14CountRequestResponse\"\x81\x01\n" +
+	"\x17SetDirectBlockedRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12!\n" +
-	"\x04side\x18\x04 \x01(\x0e2\r.kith.v1.SideR\x04side\"\x14\n" +
-	"\x12ShutDirectResponse\"4\n" +
+	"\x04side\x18\x04 \x01(\x0e2\r.kith.v1.SideR\x04side\"\x1a\n" +
+	"\x18SetDirectBlockedResponse\"4\n" +
 	"\x14ReviewDirectsRequest\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursorJ\x04\b\x01\x10\x02\"\x17\n" +
-	"\x15ReviewDirectsResponse\")\n" +
-	"\x0eWardOffRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\")\n" +
-	"\x0fWardOffResponse\x12\x16\n" +
+	"\x15ReviewDirectsResponse\"/\n" +
+	"\x14CloseForMinorRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"/\n" +
+	"\x15CloseForMinorResponse\x12\x16\n" +
 	"\x06closed\x18\x01 \x01(\bR\x06closed\"5\n" +
 	"\fDirectOpened\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
-	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xf3\x01\n" +
-	"\n" +
-	"DirectDoor\x12\x18\n" +
+	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xf7\x01\n" +
+	"\fDirectAccess\x12\x18\n" +
 	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x16\n" +
 	"\x03seq\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12'\n" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideB\x04\xb0\xb5\x18\x01R\x04side\x12\x1a\n" +
-	"\bdeclined\x18\x04 \x01(\bR\bdeclined:n\x9a\xb5\x18j\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"y\n" +
-	"\fRequestsMade\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\x90\a\n" +
+	"\bdeclined\x18\x04 \x01(\bR\bdeclined:p\x9a\xb5\x18l\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"y\n" +
+	"\fRequestQuota\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\xbd\a\n" +
 	"\aDirects\x12R\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x11\x8a\xb5\x18\r\b\x02\"\auser_id@\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12e\n" +
 	"\aDecline\x12\x1d.kith.v1.DeclineDirectRequest\x1a\x1e.kith.v1.DeclineDirectResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12_\n" +
-	"\x05Clear\x12\x1b.kith.v1.ClearDirectRequest\x1a\x1c.kith.v1.ClearDirectResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
-	"\bApproach\x12\x1e.kith.v1.ApproachDirectRequest\x1a\x1f.kith.v1.ApproachDirectResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\x05Clear\x12\x1b.kith.v1.ClearDirectRequest\x1a\x1c.kith.v1.ClearDirectResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12l\n" +
+	"\vCheckAccess\x12!.kith.v1.CheckDirectAccessRequest\x1a\".kith.v1.CheckDirectAccessResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\n" +
 	"MayRequest\x12\x1a.kith.v1.MayRequestRequest\x1a\x1b.kith.v1.MayRequestResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12W\n" +
 	"\fCountRequest\x12\x1c.kith.v1.CountRequestRequest\x1a\x1d.kith.v1.CountRequestResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
-	"\x04Shut\x12\x1a.kith.v1.ShutDirectRequest\x1a\x1b.kith.v1.ShutDirectResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01\x12S\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12f\n" +
+	"\n" +
+	"SetBlocked\x12 .kith.v1.SetDirectBlockedRequest\x1a!.kith.v1.SetDirectBlockedResponse\"\x13\x8a\xb5\x18\x0f\b\x02\"\auser_id(\x01@\x01\x12S\n" +
 	"\x06Review\x12\x1d.kith.v1.ReviewDirectsRequest\x1a\x1e.kith.v1.ReviewDirectsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12H\n" +
-	"\aWardOff\x12\x17.kith.v1.WardOffRequest\x1a\x18.kith.v1.WardOffResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Z\n" +
+	"\rCloseForMinor\x12\x1d.kith.v1.CloseForMinorRequest\x1a\x1e.kith.v1.CloseForMinorResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1218,55 +1218,55 @@ func file_actors_feature_directs_directs_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_directs_directs_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_directs_directs_proto_goTypes = []any{
-	(*OpenDirectRequest)(nil),      // 0: kith.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),     // 1: kith.v1.OpenDirectResponse
-	(*AcceptDirectRequest)(nil),    // 2: kith.v1.AcceptDirectRequest
-	(*AcceptDirectResponse)(nil),   // 3: kith.v1.AcceptDirectResponse
-	(*DeclineDirectRequest)(nil),   // 4: kith.v1.DeclineDirectRequest
-	(*DeclineDirectResponse)(nil),  // 5: kith.v1.DeclineDirectResponse
-	(*ClearDirectRequest)(nil),     // 6: kith.v1.ClearDirectRequest
-	(*ClearDirectResponse)(nil),    // 7: kith.v1.ClearDirectResponse
-	(*ApproachDirectRequest)(nil),  // 8: kith.v1.ApproachDirectRequest
-	(*ApproachDirectResponse)(nil), // 9: kith.v1.ApproachDirectResponse
-	(*MayRequestRequest)(nil),      // 10: kith.v1.MayRequestRequest
-	(*MayRequestResponse)(nil),     // 11: kith.v1.MayRequestResponse
-	(*CountRequestRequest)(nil),    // 12: kith.v1.CountRequestRequest
-	(*CountRequestResponse)(nil),   // 13: kith.v1.CountRequestResponse
-	(*ShutDirectRequest)(nil),      // 14: kith.v1.ShutDirectRequest
-	(*ShutDirectResponse)(nil),     // 15: kith.v1.ShutDirectResponse
-	(*ReviewDirectsRequest)(nil),   // 16: kith.v1.ReviewDirectsRequest
-	(*ReviewDirectsResponse)(nil),  // 17: kith.v1.ReviewDirectsResponse
-	(*WardOffRequest)(nil),         // 18: kith.v1.WardOffRequest
-	(*WardOffResponse)(nil),        // 19: kith.v1.WardOffResponse
-	(*DirectOpened)(nil),           // 20: kith.v1.DirectOpened
-	(*DirectDoor)(nil),             // 21: kith.v1.DirectDoor
-	(*RequestsMade)(nil),           // 22: kith.v1.RequestsMade
-	(Side)(0),                      // 23: kith.v1.Side
+	(*OpenDirectRequest)(nil),         // 0: kith.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),        // 1: kith.v1.OpenDirectResponse
+	(*AcceptDirectRequest)(nil),       // 2: kith.v1.AcceptDirectRequest
+	(*AcceptDirectResponse)(nil),      // 3: kith.v1.AcceptDirectResponse
+	(*DeclineDirectRequest)(nil),      // 4: kith.v1.DeclineDirectRequest
+	(*DeclineDirectResponse)(nil),     // 5: kith.v1.DeclineDirectResponse
+	(*ClearDirectRequest)(nil),        // 6: kith.v1.ClearDirectRequest
+	(*ClearDirectResponse)(nil),       // 7: kith.v1.ClearDirectResponse
+	(*CheckDirectAccessRequest)(nil),  // 8: kith.v1.CheckDirectAccessRequest
+	(*CheckDirectAccessResponse)(nil), // 9: kith.v1.CheckDirectAccessResponse
+	(*MayRequestRequest)(nil),         // 10: kith.v1.MayRequestRequest
+	(*MayRequestResponse)(nil),        // 11: kith.v1.MayRequestResponse
+	(*CountRequestRequest)(nil),       // 12: kith.v1.CountRequestRequest
+	(*CountRequestResponse)(nil),      // 13: kith.v1.CountRequestResponse
+	(*SetDirectBlockedRequest)(nil),   // 14: kith.v1.SetDirectBlockedRequest
+	(*SetDirectBlockedResponse)(nil),  // 15: kith.v1.SetDirectBlockedResponse
+	(*ReviewDirectsRequest)(nil),      // 16: kith.v1.ReviewDirectsRequest
+	(*ReviewDirectsResponse)(nil),     // 17: kith.v1.ReviewDirectsResponse
+	(*CloseForMinorRequest)(nil),      // 18: kith.v1.CloseForMinorRequest
+	(*CloseForMinorResponse)(nil),     // 19: kith.v1.CloseForMinorResponse
+	(*DirectOpened)(nil),              // 20: kith.v1.DirectOpened
+	(*DirectAccess)(nil),              // 21: kith.v1.DirectAccess
+	(*RequestQuota)(nil),              // 22: kith.v1.RequestQuota
+	(Side)(0),                         // 23: kith.v1.Side
 }
 var file_actors_feature_directs_directs_proto_depIdxs = []int32{
-	23, // 0: kith.v1.ApproachDirectResponse.side:type_name -> kith.v1.Side
-	23, // 1: kith.v1.ShutDirectRequest.side:type_name -> kith.v1.Side
-	23, // 2: kith.v1.DirectDoor.side:type_name -> kith.v1.Side
+	23, // 0: kith.v1.CheckDirectAccessResponse.side:type_name -> kith.v1.Side
+	23, // 1: kith.v1.SetDirectBlockedRequest.side:type_name -> kith.v1.Side
+	23, // 2: kith.v1.DirectAccess.side:type_name -> kith.v1.Side
 	0,  // 3: kith.v1.Directs.Open:input_type -> kith.v1.OpenDirectRequest
 	2,  // 4: kith.v1.Directs.Accept:input_type -> kith.v1.AcceptDirectRequest
 	4,  // 5: kith.v1.Directs.Decline:input_type -> kith.v1.DeclineDirectRequest
 	6,  // 6: kith.v1.Directs.Clear:input_type -> kith.v1.ClearDirectRequest
-	8,  // 7: kith.v1.Directs.Approach:input_type -> kith.v1.ApproachDirectRequest
+	8,  // 7: kith.v1.Directs.CheckAccess:input_type -> kith.v1.CheckDirectAccessRequest
 	10, // 8: kith.v1.Directs.MayRequest:input_type -> kith.v1.MayRequestRequest
 	12, // 9: kith.v1.Directs.CountRequest:input_type -> kith.v1.CountRequestRequest
-	14, // 10: kith.v1.Directs.Shut:input_type -> kith.v1.ShutDirectRequest
+	14, // 10: kith.v1.Directs.SetBlocked:input_type -> kith.v1.SetDirectBlockedRequest
 	16, // 11: kith.v1.Directs.Review:input_type -> kith.v1.ReviewDirectsRequest
-	18, // 12: kith.v1.Directs.WardOff:input_type -> kith.v1.WardOffRequest
+	18, // 12: kith.v1.Directs.CloseForMinor:input_type -> kith.v1.CloseForMinorRequest
 	1,  // 13: kith.v1.Directs.Open:output_type -> kith.v1.OpenDirectResponse
 	3,  // 14: kith.v1.Directs.Accept:output_type -> kith.v1.AcceptDirectResponse
 	5,  // 15: kith.v1.Directs.Decline:output_type -> kith.v1.DeclineDirectResponse
 	7,  // 16: kith.v1.Directs.Clear:output_type -> kith.v1.ClearDirectResponse
-	9,  // 17: kith.v1.Directs.Approach:output_type -> kith.v1.ApproachDirectResponse
+	9,  // 17: kith.v1.Directs.CheckAccess:output_type -> kith.v1.CheckDirectAccessResponse
 	11, // 18: kith.v1.Directs.MayRequest:output_type -> kith.v1.MayRequestResponse
 	13, // 19: kith.v1.Directs.CountRequest:output_type -> kith.v1.CountRequestResponse
-	15, // 20: kith.v1.Directs.Shut:output_type -> kith.v1.ShutDirectResponse
+	15, // 20: kith.v1.Directs.SetBlocked:output_type -> kith.v1.SetDirectBlockedResponse
 	17, // 21: kith.v1.Directs.Review:output_type -> kith.v1.ReviewDirectsResponse
-	19, // 22: kith.v1.Directs.WardOff:output_type -> kith.v1.WardOffResponse
+	19, // 22: kith.v1.Directs.CloseForMinor:output_type -> kith.v1.CloseForMinorResponse
 	13, // [13:23] is the sub-list for method output_type
 	3,  // [3:13] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name

@@ -81,24 +81,24 @@ func (m *ClearDirectResponse) CloneVT() *ClearDirectResponse {
 	return ProtoClone(m).(*ClearDirectResponse)
 }
 
-func (m *ApproachDirectRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ApproachDirectRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ApproachDirectRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckDirectAccessRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckDirectAccessRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckDirectAccessRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ApproachDirectRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ApproachDirectRequest) CloneVT() *ApproachDirectRequest {
-	return ProtoClone(m).(*ApproachDirectRequest)
+func (m *CheckDirectAccessRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckDirectAccessRequest) CloneVT() *CheckDirectAccessRequest {
+	return ProtoClone(m).(*CheckDirectAccessRequest)
 }
 
-func (m *ApproachDirectResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ApproachDirectResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ApproachDirectResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckDirectAccessResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckDirectAccessResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckDirectAccessResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ApproachDirectResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ApproachDirectResponse) CloneVT() *ApproachDirectResponse {
-	return ProtoClone(m).(*ApproachDirectResponse)
+func (m *CheckDirectAccessResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckDirectAccessResponse) CloneVT() *CheckDirectAccessResponse {
+	return ProtoClone(m).(*CheckDirectAccessResponse)
 }
 
 func (m *MayRequestRequest) SizeVT() int                { return ProtoSize(m) }
@@ -139,22 +139,24 @@ func (m *CountRequestResponse) CloneVT() *CountRequestResponse {
 	return ProtoClone(m).(*CountRequestResponse)
 }
 
-func (m *ShutDirectRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShutDirectRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShutDirectRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetDirectBlockedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetDirectBlockedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetDirectBlockedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShutDirectRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *ShutDirectRequest) CloneVT() *ShutDirectRequest { return ProtoClone(m).(*ShutDirectRequest) }
+func (m *SetDirectBlockedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetDirectBlockedRequest) CloneVT() *SetDirectBlockedRequest {
+	return ProtoClone(m).(*SetDirectBlockedRequest)
+}
 
-func (m *ShutDirectResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShutDirectResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShutDirectResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetDirectBlockedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetDirectBlockedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetDirectBlockedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShutDirectResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShutDirectResponse) CloneVT() *ShutDirectResponse {
-	return ProtoClone(m).(*ShutDirectResponse)
+func (m *SetDirectBlockedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetDirectBlockedResponse) CloneVT() *SetDirectBlockedResponse {
+	return ProtoClone(m).(*SetDirectBlockedResponse)
 }
 
 func (m *ReviewDirectsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -177,21 +179,25 @@ func (m *ReviewDirectsResponse) CloneVT() *ReviewDirectsResponse {
 	return ProtoClone(m).(*ReviewDirectsResponse)
 }
 
-func (m *WardOffRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *WardOffRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WardOffRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CloseForMinorRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CloseForMinorRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CloseForMinorRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *WardOffRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WardOffRequest) CloneVT() *WardOffRequest   { return ProtoClone(m).(*WardOffRequest) }
+func (m *CloseForMinorRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CloseForMinorRequest) CloneVT() *CloseForMinorRequest {
+	return ProtoClone(m).(*CloseForMinorRequest)
+}
 
-func (m *WardOffResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *WardOffResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WardOffResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CloseForMinorResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CloseForMinorResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CloseForMinorResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *WardOffResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WardOffResponse) CloneVT() *WardOffResponse  { return ProtoClone(m).(*WardOffResponse) }
+func (m *CloseForMinorResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CloseForMinorResponse) CloneVT() *CloseForMinorResponse {
+	return ProtoClone(m).(*CloseForMinorResponse)
+}
 
 func (m *DirectOpened) SizeVT() int                                  { return ProtoSize(m) }
 func (m *DirectOpened) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -199,14 +205,14 @@ func (m *DirectOpened) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *DirectOpened) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *DirectOpened) CloneVT() *DirectOpened                       { return ProtoClone(m).(*DirectOpened) }
 
-func (m *DirectDoor) SizeVT() int                                  { return ProtoSize(m) }
-func (m *DirectDoor) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *DirectDoor) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *DirectDoor) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *DirectDoor) CloneVT() *DirectDoor                         { return ProtoClone(m).(*DirectDoor) }
+func (m *DirectAccess) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DirectAccess) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DirectAccess) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DirectAccess) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DirectAccess) CloneVT() *DirectAccess                       { return ProtoClone(m).(*DirectAccess) }
 
-func (m *RequestsMade) SizeVT() int                                  { return ProtoSize(m) }
-func (m *RequestsMade) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *RequestsMade) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *RequestsMade) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *RequestsMade) CloneVT() *RequestsMade                       { return ProtoClone(m).(*RequestsMade) }
+func (m *RequestQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *RequestQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *RequestQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *RequestQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *RequestQuota) CloneVT() *RequestQuota                       { return ProtoClone(m).(*RequestQuota) }

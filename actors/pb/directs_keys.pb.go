@@ -3,21 +3,21 @@
 
 package pb
 
-// DirectDoorKey is the key of a row of DirectDoor.
-type DirectDoorKey struct {
+// DirectAccessKey is the key of a row of DirectAccess.
+type DirectAccessKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (DirectDoorKey) Row() *DirectDoor { return nil }
+func (DirectAccessKey) Row() *DirectAccess { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k DirectDoorKey) AppendTo(b Key) Key {
+func (k DirectAccessKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (DirectDoorKey) TakeFrom(b Key) (k DirectDoorKey, rest Key) {
+func (DirectAccessKey) TakeFrom(b Key) (k DirectAccessKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }

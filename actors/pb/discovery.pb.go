@@ -21,20 +21,20 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Discovered_Kind int32
+type DiscoveryItem_Kind int32
 
 const (
-	Discovered_KIND_UNSPECIFIED Discovered_Kind = 0
-	Discovered_TRIBE            Discovered_Kind = 1
-	Discovered_CHANNEL          Discovered_Kind = 2
-	Discovered_MEETUP           Discovered_Kind = 3
-	Discovered_PAGE             Discovered_Kind = 4
-	Discovered_POST             Discovered_Kind = 5 // Posts are only recommended.
+	DiscoveryItem_KIND_UNSPECIFIED DiscoveryItem_Kind = 0
+	DiscoveryItem_TRIBE            DiscoveryItem_Kind = 1
+	DiscoveryItem_CHANNEL          DiscoveryItem_Kind = 2
+	DiscoveryItem_MEETUP           DiscoveryItem_Kind = 3
+	DiscoveryItem_PAGE             DiscoveryItem_Kind = 4
+	DiscoveryItem_POST             DiscoveryItem_Kind = 5 // Posts are only recommended.
 )
 
-// Enum value maps for Discovered_Kind.
+// Enum value maps for DiscoveryItem_Kind.
 var (
-	Discovered_Kind_name = map[int32]string{
+	DiscoveryItem_Kind_name = map[int32]string{
 		0: "KIND_UNSPECIFIED",
 		1: "TRIBE",
 		2: "CHANNEL",
@@ -42,7 +42,7 @@ var (
 		4: "PAGE",
 		5: "POST",
 	}
-	Discovered_Kind_value = map[string]int32{
+	DiscoveryItem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
 		"TRIBE":            1,
 		"CHANNEL":          2,
@@ -52,53 +52,53 @@ var (
 	}
 )
 
-func (x Discovered_Kind) Enum() *Discovered_Kind {
-	p := new(Discovered_Kind)
+func (x DiscoveryItem_Kind) Enum() *DiscoveryItem_Kind {
+	p := new(DiscoveryItem_Kind)
 	*p = x
 	return p
 }
 
-func (x Discovered_Kind) String() string {
+func (x DiscoveryItem_Kind) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Discovered_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (DiscoveryItem_Kind) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_discovery_discovery_proto_enumTypes[0].Descriptor()
 }
 
-func (Discovered_Kind) Type() protoreflect.EnumType {
+func (DiscoveryItem_Kind) Type() protoreflect.EnumType {
 	return &file_actors_feature_discovery_discovery_proto_enumTypes[0]
 }
 
-func (x Discovered_Kind) Number() protoreflect.EnumNumber {
+func (x DiscoveryItem_Kind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Discovered_Kind.Descriptor instead.
-func (Discovered_Kind) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use DiscoveryItem_Kind.Descriptor instead.
+func (DiscoveryItem_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{0, 0}
 }
 
-type Recommended_Reason int32
+type Recommendation_Reason int32
 
 const (
-	Recommended_REASON_UNSPECIFIED Recommended_Reason = 0
-	Recommended_SHARED_TAG         Recommended_Reason = 1 // It shares `tag` with the caller's tribe `like`.
-	Recommended_INTEREST           Recommended_Reason = 2 // `tag` is among the caller's interests.
-	Recommended_NEAR_YOU           Recommended_Reason = 3 // It is near the district of the request.
-	Recommended_NEAR_TRIBE         Recommended_Reason = 4 // It is near the home of the caller's tribe `like`.
+	Recommendation_REASON_UNSPECIFIED Recommendation_Reason = 0
+	Recommendation_SHARED_TAG         Recommendation_Reason = 1 // It shares `tag` with the caller's tribe `like`.
+	Recommendation_INTEREST           Recommendation_Reason = 2 // `tag` is among the caller's interests.
+	Recommendation_NEAR_YOU           Recommendation_Reason = 3 // It is near the district of the request.
+	Recommendation_NEAR_TRIBE         Recommendation_Reason = 4 // It is near the home of the caller's tribe `like`.
 )
 
-// Enum value maps for Recommended_Reason.
+// Enum value maps for Recommendation_Reason.
 var (
-	Recommended_Reason_name = map[int32]string{
+	Recommendation_Reason_name = map[int32]string{
 		0: "REASON_UNSPECIFIED",
 		1: "SHARED_TAG",
 		2: "INTEREST",
 		3: "NEAR_YOU",
 		4: "NEAR_TRIBE",
 	}
-	Recommended_Reason_value = map[string]int32{
+	Recommendation_Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
 		"SHARED_TAG":         1,
 		"INTEREST":           2,
@@ -107,37 +107,37 @@ var (
 	}
 )
 
-func (x Recommended_Reason) Enum() *Recommended_Reason {
-	p := new(Recommended_Reason)
+func (x Recommendation_Reason) Enum() *Recommendation_Reason {
+	p := new(Recommendation_Reason)
 	*p = x
 	return p
 }
 
-func (x Recommended_Reason) String() string {
+func (x Recommendation_Reason) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Recommended_Reason) Descriptor() protoreflect.EnumDescriptor {
+func (Recommendation_Reason) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_discovery_discovery_proto_enumTypes[1].Descriptor()
 }
 
-func (Recommended_Reason) Type() protoreflect.EnumType {
+func (Recommendation_Reason) Type() protoreflect.EnumType {
 	return &file_actors_feature_discovery_discovery_proto_enumTypes[1]
 }
 
-func (x Recommended_Reason) Number() protoreflect.EnumNumber {
+func (x Recommendation_Reason) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Recommended_Reason.Descriptor instead.
-func (Recommended_Reason) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use Recommendation_Reason.Descriptor instead.
+func (Recommendation_Reason) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{5, 0}
 }
 
-// Discovered is something that a stranger can find.
-type Discovered struct {
+// DiscoveryItem is something that a stranger can find.
+type DiscoveryItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Kind           Discovered_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Discovered_Kind" json:"kind,omitempty"`
+	Kind           DiscoveryItem_Kind     `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of a meetup or a post: that of its tribe. A page has none.
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // Of a meetup: its title.
 	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // Of a tribe or a channel: its first 200 characters.
@@ -155,20 +155,20 @@ type Discovered struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Discovered) Reset() {
-	*x = Discovered{}
+func (x *DiscoveryItem) Reset() {
+	*x = DiscoveryItem{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Discovered) String() string {
+func (x *DiscoveryItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Discovered) ProtoMessage() {}
+func (*DiscoveryItem) ProtoMessage() {}
 
-func (x *Discovered) ProtoReflect() protoreflect.Message {
+func (x *DiscoveryItem) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -180,103 +180,103 @@ func (x *Discovered) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Discovered.ProtoReflect.Descriptor instead.
-func (*Discovered) Descriptor() ([]byte, []int) {
+// Deprecated: Use DiscoveryItem.ProtoReflect.Descriptor instead.
+func (*DiscoveryItem) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Discovered) GetKind() Discovered_Kind {
+func (x *DiscoveryItem) GetKind() DiscoveryItem_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return Discovered_KIND_UNSPECIFIED
+	return DiscoveryItem_KIND_UNSPECIFIED
 }
 
-func (x *Discovered) GetConversationId() uint64 {
+func (x *DiscoveryItem) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *Discovered) GetName() string {
+func (x *DiscoveryItem) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *Discovered) GetDescription() string {
+func (x *DiscoveryItem) GetDescription() string {
 	if x != nil {
 		return x.Description
 	}
 	return ""
 }
 
-func (x *Discovered) GetTags() []string {
+func (x *DiscoveryItem) GetTags() []string {
 	if x != nil {
 		return x.Tags
 	}
 	return nil
 }
 
-func (x *Discovered) GetCover() *Image {
+func (x *DiscoveryItem) GetCover() *Image {
 	if x != nil {
 		return x.Cover
 	}
 	return nil
 }
 
-func (x *Discovered) GetArea() string {
+func (x *DiscoveryItem) GetArea() string {
 	if x != nil {
 		return x.Area
 	}
 	return ""
 }
 
-func (x *Discovered) GetMembers() uint32 {
+func (x *DiscoveryItem) GetMembers() uint32 {
 	if x != nil {
 		return x.Members
 	}
 	return 0
 }
 
-func (x *Discovered) GetJoinRule() JoinRule {
+func (x *DiscoveryItem) GetJoinRule() JoinRule {
 	if x != nil {
 		return x.JoinRule
 	}
 	return JoinRule_JOIN_RULE_UNSPECIFIED
 }
 
-func (x *Discovered) GetJoined() bool {
+func (x *DiscoveryItem) GetJoined() bool {
 	if x != nil {
 		return x.Joined
 	}
 	return false
 }
 
-func (x *Discovered) GetSeq() uint64 {
+func (x *DiscoveryItem) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Discovered) GetPost() *PostItem {
+func (x *DiscoveryItem) GetPost() *PostItem {
 	if x != nil {
 		return x.Post
 	}
 	return nil
 }
 
-func (x *Discovered) GetMeetup() *MeetupItem {
+func (x *DiscoveryItem) GetMeetup() *MeetupItem {
 	if x != nil {
 		return x.Meetup
 	}
 	return nil
 }
 
-func (x *Discovered) GetPerson() *PersonItem {
+func (x *DiscoveryItem) GetPerson() *PersonItem {
 	if x != nil {
 		return x.Person
 	}
@@ -290,10 +290,10 @@ type DiscoverRequest struct {
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
 	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a page or a tribe. The tribe's meetups have it, too.
 	// An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it.
-	District      string          `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
-	Kind          Discovered_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.Discovered_Kind" json:"kind,omitempty"` // Absent: all kinds.
-	Cursor        string          `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                           // From the previous page; empty: the first.
-	Limit         uint32          `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                            // 20 is the default and the maximum.
+	District      string             `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
+	Kind          DiscoveryItem_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"` // Absent: all kinds.
+	Cursor        string             `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // From the previous page; empty: the first.
+	Limit         uint32             `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // 20 is the default and the maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -349,11 +349,11 @@ func (x *DiscoverRequest) GetDistrict() string {
 	return ""
 }
 
-func (x *DiscoverRequest) GetKind() Discovered_Kind {
+func (x *DiscoverRequest) GetKind() DiscoveryItem_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return Discovered_KIND_UNSPECIFIED
+	return DiscoveryItem_KIND_UNSPECIFIED
 }
 
 func (x *DiscoverRequest) GetCursor() string {
@@ -374,7 +374,7 @@ func (x *DiscoverRequest) GetLimit() uint32 {
 // What grows or shrinks between two pages may be in both or in neither.
 type DiscoverResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Found         []*Discovered          `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
+	Found         []*DiscoveryItem       `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -410,7 +410,7 @@ func (*DiscoverResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *DiscoverResponse) GetFound() []*Discovered {
+func (x *DiscoverResponse) GetFound() []*DiscoveryItem {
 	if x != nil {
 		return x.Found
 	}
@@ -470,7 +470,7 @@ func (x *RecommendRequest) GetDistrict() string {
 
 type RecommendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Recommended   []*Recommended         `protobuf:"bytes,1,rep,name=recommended,proto3" json:"recommended,omitempty"` // At most 20. The reasons take turns.
+	Recommended   []*Recommendation      `protobuf:"bytes,1,rep,name=recommended,proto3" json:"recommended,omitempty"` // At most 20. The reasons take turns.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -505,37 +505,37 @@ func (*RecommendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *RecommendResponse) GetRecommended() []*Recommended {
+func (x *RecommendResponse) GetRecommended() []*Recommendation {
 	if x != nil {
 		return x.Recommended
 	}
 	return nil
 }
 
-type Recommended struct {
+type Recommendation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	What          *Discovered            `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
-	Reason        Recommended_Reason     `protobuf:"varint,2,opt,name=reason,proto3,enum=kith.v1.Recommended_Reason" json:"reason,omitempty"`
+	What          *DiscoveryItem         `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
+	Reason        Recommendation_Reason  `protobuf:"varint,2,opt,name=reason,proto3,enum=kith.v1.Recommendation_Reason" json:"reason,omitempty"`
 	Tag           string                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
 	Like          string                 `protobuf:"bytes,4,opt,name=like,proto3" json:"like,omitempty"` // The name of a tribe.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Recommended) Reset() {
-	*x = Recommended{}
+func (x *Recommendation) Reset() {
+	*x = Recommendation{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Recommended) String() string {
+func (x *Recommendation) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Recommended) ProtoMessage() {}
+func (*Recommendation) ProtoMessage() {}
 
-func (x *Recommended) ProtoReflect() protoreflect.Message {
+func (x *Recommendation) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -547,33 +547,33 @@ func (x *Recommended) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Recommended.ProtoReflect.Descriptor instead.
-func (*Recommended) Descriptor() ([]byte, []int) {
+// Deprecated: Use Recommendation.ProtoReflect.Descriptor instead.
+func (*Recommendation) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *Recommended) GetWhat() *Discovered {
+func (x *Recommendation) GetWhat() *DiscoveryItem {
 	if x != nil {
 		return x.What
 	}
 	return nil
 }
 
-func (x *Recommended) GetReason() Recommended_Reason {
+func (x *Recommendation) GetReason() Recommendation_Reason {
 	if x != nil {
 		return x.Reason
 	}
-	return Recommended_REASON_UNSPECIFIED
+	return Recommendation_REASON_UNSPECIFIED
 }
 
-func (x *Recommended) GetTag() string {
+func (x *Recommendation) GetTag() string {
 	if x != nil {
 		return x.Tag
 	}
 	return ""
 }
 
-func (x *Recommended) GetLike() string {
+func (x *Recommendation) GetLike() string {
 	if x != nil {
 		return x.Like
 	}
@@ -844,28 +844,28 @@ func (x *GetListedPageResponse) GetDistrict() string {
 	return ""
 }
 
-type GatherDiscoveredRequest struct {
+type CollectDiscoveredRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sought        *DiscoverRequest       `protobuf:"bytes,1,opt,name=sought,proto3" json:"sought,omitempty"`
+	Filter        *DiscoverRequest       `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	Minor         bool                   `protobuf:"varint,2,opt,name=minor,proto3" json:"minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatherDiscoveredRequest) Reset() {
-	*x = GatherDiscoveredRequest{}
+func (x *CollectDiscoveredRequest) Reset() {
+	*x = CollectDiscoveredRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatherDiscoveredRequest) String() string {
+func (x *CollectDiscoveredRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatherDiscoveredRequest) ProtoMessage() {}
+func (*CollectDiscoveredRequest) ProtoMessage() {}
 
-func (x *GatherDiscoveredRequest) ProtoReflect() protoreflect.Message {
+func (x *CollectDiscoveredRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -877,19 +877,19 @@ func (x *GatherDiscoveredRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatherDiscoveredRequest.ProtoReflect.Descriptor instead.
-func (*GatherDiscoveredRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CollectDiscoveredRequest.ProtoReflect.Descriptor instead.
+func (*CollectDiscoveredRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *GatherDiscoveredRequest) GetSought() *DiscoverRequest {
+func (x *CollectDiscoveredRequest) GetFilter() *DiscoverRequest {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
 
-func (x *GatherDiscoveredRequest) GetMinor() bool {
+func (x *CollectDiscoveredRequest) GetMinor() bool {
 	if x != nil {
 		return x.Minor
 	}
@@ -899,7 +899,7 @@ func (x *GatherDiscoveredRequest) GetMinor() bool {
 type PickRecommendedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	District      string                 `protobuf:"bytes,1,opt,name=district,proto3" json:"district,omitempty"`
-	Dismissed     []*Dismissed           `protobuf:"bytes,2,rep,name=dismissed,proto3" json:"dismissed,omitempty"`
+	Dismissed     []*Dismissal           `protobuf:"bytes,2,rep,name=dismissed,proto3" json:"dismissed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -941,17 +941,17 @@ func (x *PickRecommendedRequest) GetDistrict() string {
 	return ""
 }
 
-func (x *PickRecommendedRequest) GetDismissed() []*Dismissed {
+func (x *PickRecommendedRequest) GetDismissed() []*Dismissal {
 	if x != nil {
 		return x.Dismissed
 	}
 	return nil
 }
 
-type LookOnShelfRequest struct {
+type ScanDirectoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shelf         string                 `protobuf:"bytes,1,opt,name=shelf,proto3" json:"shelf,omitempty"`
-	Any           []*ShelfKeys           `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry must have all keys of one of these.
+	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Any           []*DirectoryKeys       `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry must have all keys of one of these.
 	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"` // A place.
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // The places are those of meetups in the order of their next dates.
@@ -959,20 +959,20 @@ type LookOnShelfRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookOnShelfRequest) Reset() {
-	*x = LookOnShelfRequest{}
+func (x *ScanDirectoryRequest) Reset() {
+	*x = ScanDirectoryRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookOnShelfRequest) String() string {
+func (x *ScanDirectoryRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookOnShelfRequest) ProtoMessage() {}
+func (*ScanDirectoryRequest) ProtoMessage() {}
 
-func (x *LookOnShelfRequest) ProtoReflect() protoreflect.Message {
+func (x *ScanDirectoryRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -984,68 +984,68 @@ func (x *LookOnShelfRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookOnShelfRequest.ProtoReflect.Descriptor instead.
-func (*LookOnShelfRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScanDirectoryRequest.ProtoReflect.Descriptor instead.
+func (*ScanDirectoryRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *LookOnShelfRequest) GetShelf() string {
+func (x *ScanDirectoryRequest) GetShard() string {
 	if x != nil {
-		return x.Shelf
+		return x.Shard
 	}
 	return ""
 }
 
-func (x *LookOnShelfRequest) GetAny() []*ShelfKeys {
+func (x *ScanDirectoryRequest) GetAny() []*DirectoryKeys {
 	if x != nil {
 		return x.Any
 	}
 	return nil
 }
 
-func (x *LookOnShelfRequest) GetAfter() uint64 {
+func (x *ScanDirectoryRequest) GetAfter() uint64 {
 	if x != nil {
 		return x.After
 	}
 	return 0
 }
 
-func (x *LookOnShelfRequest) GetLimit() uint32 {
+func (x *ScanDirectoryRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-func (x *LookOnShelfRequest) GetByTime() bool {
+func (x *ScanDirectoryRequest) GetByTime() bool {
 	if x != nil {
 		return x.ByTime
 	}
 	return false
 }
 
-type LookOnShelfResponse struct {
+type ScanDirectoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hits          []*ShelfHit            `protobuf:"bytes,1,rep,name=hits,proto3" json:"hits,omitempty"`
+	Hits          []*DirectoryHit        `protobuf:"bytes,1,rep,name=hits,proto3" json:"hits,omitempty"`
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // There may be more after this place; 0: there are none.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookOnShelfResponse) Reset() {
-	*x = LookOnShelfResponse{}
+func (x *ScanDirectoryResponse) Reset() {
+	*x = ScanDirectoryResponse{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookOnShelfResponse) String() string {
+func (x *ScanDirectoryResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookOnShelfResponse) ProtoMessage() {}
+func (*ScanDirectoryResponse) ProtoMessage() {}
 
-func (x *LookOnShelfResponse) ProtoReflect() protoreflect.Message {
+func (x *ScanDirectoryResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1057,47 +1057,47 @@ func (x *LookOnShelfResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookOnShelfResponse.ProtoReflect.Descriptor instead.
-func (*LookOnShelfResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScanDirectoryResponse.ProtoReflect.Descriptor instead.
+func (*ScanDirectoryResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *LookOnShelfResponse) GetHits() []*ShelfHit {
+func (x *ScanDirectoryResponse) GetHits() []*DirectoryHit {
 	if x != nil {
 		return x.Hits
 	}
 	return nil
 }
 
-func (x *LookOnShelfResponse) GetThrough() uint64 {
+func (x *ScanDirectoryResponse) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-type ShelfHit struct {
+type DirectoryHit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Place         uint64                 `protobuf:"varint,1,opt,name=place,proto3" json:"place,omitempty"`
-	What          *Findable              `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
+	What          *DirectoryRef          `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelfHit) Reset() {
-	*x = ShelfHit{}
+func (x *DirectoryHit) Reset() {
+	*x = DirectoryHit{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelfHit) String() string {
+func (x *DirectoryHit) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelfHit) ProtoMessage() {}
+func (*DirectoryHit) ProtoMessage() {}
 
-func (x *ShelfHit) ProtoReflect() protoreflect.Message {
+func (x *DirectoryHit) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1109,27 +1109,27 @@ func (x *ShelfHit) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelfHit.ProtoReflect.Descriptor instead.
-func (*ShelfHit) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryHit.ProtoReflect.Descriptor instead.
+func (*DirectoryHit) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *ShelfHit) GetPlace() uint64 {
+func (x *DirectoryHit) GetPlace() uint64 {
 	if x != nil {
 		return x.Place
 	}
 	return 0
 }
 
-func (x *ShelfHit) GetWhat() *Findable {
+func (x *DirectoryHit) GetWhat() *DirectoryRef {
 	if x != nil {
 		return x.What
 	}
 	return nil
 }
 
-// A Findable is the address of a conversation, of a meetup in it, or of a person's page.
-type Findable struct {
+// A DirectoryRef is the address of a conversation, of a meetup in it, or of a person's page.
+type DirectoryRef struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1138,20 +1138,20 @@ type Findable struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Findable) Reset() {
-	*x = Findable{}
+func (x *DirectoryRef) Reset() {
+	*x = DirectoryRef{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Findable) String() string {
+func (x *DirectoryRef) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Findable) ProtoMessage() {}
+func (*DirectoryRef) ProtoMessage() {}
 
-func (x *Findable) ProtoReflect() protoreflect.Message {
+func (x *DirectoryRef) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1163,54 +1163,54 @@ func (x *Findable) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Findable.ProtoReflect.Descriptor instead.
-func (*Findable) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryRef.ProtoReflect.Descriptor instead.
+func (*DirectoryRef) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *Findable) GetConversationId() uint64 {
+func (x *DirectoryRef) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *Findable) GetSeq() uint64 {
+func (x *DirectoryRef) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Findable) GetUser() uint64 {
+func (x *DirectoryRef) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type FileOnShelfRequest struct {
+type UpdateDirectoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shelf         uint32                 `protobuf:"varint,1,opt,name=shelf,proto3" json:"shelf,omitempty"`
-	What          *Findable              `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
+	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	What          *DirectoryRef          `protobuf:"bytes,2,opt,name=what,proto3" json:"what,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileOnShelfRequest) Reset() {
-	*x = FileOnShelfRequest{}
+func (x *UpdateDirectoryRequest) Reset() {
+	*x = UpdateDirectoryRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileOnShelfRequest) String() string {
+func (x *UpdateDirectoryRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileOnShelfRequest) ProtoMessage() {}
+func (*UpdateDirectoryRequest) ProtoMessage() {}
 
-func (x *FileOnShelfRequest) ProtoReflect() protoreflect.Message {
+func (x *UpdateDirectoryRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1222,45 +1222,45 @@ func (x *FileOnShelfRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileOnShelfRequest.ProtoReflect.Descriptor instead.
-func (*FileOnShelfRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDirectoryRequest.ProtoReflect.Descriptor instead.
+func (*UpdateDirectoryRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *FileOnShelfRequest) GetShelf() uint32 {
+func (x *UpdateDirectoryRequest) GetShard() uint32 {
 	if x != nil {
-		return x.Shelf
+		return x.Shard
 	}
 	return 0
 }
 
-func (x *FileOnShelfRequest) GetWhat() *Findable {
+func (x *UpdateDirectoryRequest) GetWhat() *DirectoryRef {
 	if x != nil {
 		return x.What
 	}
 	return nil
 }
 
-type FileOnShelfResponse struct {
+type UpdateDirectoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileOnShelfResponse) Reset() {
-	*x = FileOnShelfResponse{}
+func (x *UpdateDirectoryResponse) Reset() {
+	*x = UpdateDirectoryResponse{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileOnShelfResponse) String() string {
+func (x *UpdateDirectoryResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileOnShelfResponse) ProtoMessage() {}
+func (*UpdateDirectoryResponse) ProtoMessage() {}
 
-func (x *FileOnShelfResponse) ProtoReflect() protoreflect.Message {
+func (x *UpdateDirectoryResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1272,12 +1272,12 @@ func (x *FileOnShelfResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileOnShelfResponse.ProtoReflect.Descriptor instead.
-func (*FileOnShelfResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDirectoryResponse.ProtoReflect.Descriptor instead.
+func (*UpdateDirectoryResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{19}
 }
 
-type ShelfKeysRequest struct {
+type DirectoryKeysRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1285,20 +1285,20 @@ type ShelfKeysRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ShelfKeysRequest) Reset() {
-	*x = ShelfKeysRequest{}
+func (x *DirectoryKeysRequest) Reset() {
+	*x = DirectoryKeysRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelfKeysRequest) String() string {
+func (x *DirectoryKeysRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelfKeysRequest) ProtoMessage() {}
+func (*DirectoryKeysRequest) ProtoMessage() {}
 
-func (x *ShelfKeysRequest) ProtoReflect() protoreflect.Message {
+func (x *DirectoryKeysRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1310,46 +1310,46 @@ func (x *ShelfKeysRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelfKeysRequest.ProtoReflect.Descriptor instead.
-func (*ShelfKeysRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryKeysRequest.ProtoReflect.Descriptor instead.
+func (*DirectoryKeysRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *ShelfKeysRequest) GetConversationId() uint64 {
+func (x *DirectoryKeysRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *ShelfKeysRequest) GetSeq() uint64 {
+func (x *DirectoryKeysRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type PageShelfKeysRequest struct {
+type PageDirectoryKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PageShelfKeysRequest) Reset() {
-	*x = PageShelfKeysRequest{}
+func (x *PageDirectoryKeysRequest) Reset() {
+	*x = PageDirectoryKeysRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PageShelfKeysRequest) String() string {
+func (x *PageDirectoryKeysRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PageShelfKeysRequest) ProtoMessage() {}
+func (*PageDirectoryKeysRequest) ProtoMessage() {}
 
-func (x *PageShelfKeysRequest) ProtoReflect() protoreflect.Message {
+func (x *PageDirectoryKeysRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1361,42 +1361,42 @@ func (x *PageShelfKeysRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PageShelfKeysRequest.ProtoReflect.Descriptor instead.
-func (*PageShelfKeysRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use PageDirectoryKeysRequest.ProtoReflect.Descriptor instead.
+func (*PageDirectoryKeysRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *PageShelfKeysRequest) GetUser() uint64 {
+func (x *PageDirectoryKeysRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type ShelfKeys struct {
+type DirectoryKeys struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          []uint64               `protobuf:"fixed64,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // Keyed hashes. The first stands for whoever answers for it. Empty: it is not to be found.
-	Shelf         uint32                 `protobuf:"varint,2,opt,name=shelf,proto3" json:"shelf,omitempty"`
+	Shard         uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
 	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`
 	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // Since 1970: when the next date of a meetup begins.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelfKeys) Reset() {
-	*x = ShelfKeys{}
+func (x *DirectoryKeys) Reset() {
+	*x = DirectoryKeys{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelfKeys) String() string {
+func (x *DirectoryKeys) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelfKeys) ProtoMessage() {}
+func (*DirectoryKeys) ProtoMessage() {}
 
-func (x *ShelfKeys) ProtoReflect() protoreflect.Message {
+func (x *DirectoryKeys) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1408,33 +1408,33 @@ func (x *ShelfKeys) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelfKeys.ProtoReflect.Descriptor instead.
-func (*ShelfKeys) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryKeys.ProtoReflect.Descriptor instead.
+func (*DirectoryKeys) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *ShelfKeys) GetKeys() []uint64 {
+func (x *DirectoryKeys) GetKeys() []uint64 {
 	if x != nil {
 		return x.Keys
 	}
 	return nil
 }
 
-func (x *ShelfKeys) GetShelf() uint32 {
+func (x *DirectoryKeys) GetShard() uint32 {
 	if x != nil {
-		return x.Shelf
+		return x.Shard
 	}
 	return 0
 }
 
-func (x *ShelfKeys) GetRank() uint32 {
+func (x *DirectoryKeys) GetRank() uint32 {
 	if x != nil {
 		return x.Rank
 	}
 	return 0
 }
 
-func (x *ShelfKeys) GetMinute() uint32 {
+func (x *DirectoryKeys) GetMinute() uint32 {
 	if x != nil {
 		return x.Minute
 	}
@@ -1445,7 +1445,7 @@ type ShowDiscoveredRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Sought         *DiscoverRequest       `protobuf:"bytes,3,opt,name=sought,proto3" json:"sought,omitempty"` // It must still have this.
+	Filter         *DiscoverRequest       `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"` // It must still have this.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1494,9 +1494,9 @@ func (x *ShowDiscoveredRequest) GetSeq() uint64 {
 	return 0
 }
 
-func (x *ShowDiscoveredRequest) GetSought() *DiscoverRequest {
+func (x *ShowDiscoveredRequest) GetFilter() *DiscoverRequest {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
@@ -1504,7 +1504,7 @@ func (x *ShowDiscoveredRequest) GetSought() *DiscoverRequest {
 type ShowDiscoveredPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
-	Sought        *DiscoverRequest       `protobuf:"bytes,2,opt,name=sought,proto3" json:"sought,omitempty"`
+	Filter        *DiscoverRequest       `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1546,14 +1546,14 @@ func (x *ShowDiscoveredPageRequest) GetUser() uint64 {
 	return 0
 }
 
-func (x *ShowDiscoveredPageRequest) GetSought() *DiscoverRequest {
+func (x *ShowDiscoveredPageRequest) GetFilter() *DiscoverRequest {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
 
-type ReviewShelvedRequest struct {
+type ReviewListingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Seq of a meetup.
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The last seq; 0: all.
@@ -1561,20 +1561,20 @@ type ReviewShelvedRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReviewShelvedRequest) Reset() {
-	*x = ReviewShelvedRequest{}
+func (x *ReviewListingsRequest) Reset() {
+	*x = ReviewListingsRequest{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReviewShelvedRequest) String() string {
+func (x *ReviewListingsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReviewShelvedRequest) ProtoMessage() {}
+func (*ReviewListingsRequest) ProtoMessage() {}
 
-func (x *ReviewShelvedRequest) ProtoReflect() protoreflect.Message {
+func (x *ReviewListingsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1586,45 +1586,45 @@ func (x *ReviewShelvedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReviewShelvedRequest.ProtoReflect.Descriptor instead.
-func (*ReviewShelvedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReviewListingsRequest.ProtoReflect.Descriptor instead.
+func (*ReviewListingsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *ReviewShelvedRequest) GetAfter() uint64 {
+func (x *ReviewListingsRequest) GetAfter() uint64 {
 	if x != nil {
 		return x.After
 	}
 	return 0
 }
 
-func (x *ReviewShelvedRequest) GetThrough() uint64 {
+func (x *ReviewListingsRequest) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-type ReviewShelvedResponse struct {
+type ReviewListingsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReviewShelvedResponse) Reset() {
-	*x = ReviewShelvedResponse{}
+func (x *ReviewListingsResponse) Reset() {
+	*x = ReviewListingsResponse{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReviewShelvedResponse) String() string {
+func (x *ReviewListingsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReviewShelvedResponse) ProtoMessage() {}
+func (*ReviewListingsResponse) ProtoMessage() {}
 
-func (x *ReviewShelvedResponse) ProtoReflect() protoreflect.Message {
+func (x *ReviewListingsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1636,35 +1636,35 @@ func (x *ReviewShelvedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReviewShelvedResponse.ProtoReflect.Descriptor instead.
-func (*ReviewShelvedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReviewListingsResponse.ProtoReflect.Descriptor instead.
+func (*ReviewListingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
-// Shelved says what a shelf was last told of this conversation or page, or of a meetup here.
-type Shelved struct {
+// DirectoryListing says what a shelf was last told of this conversation or page, or of a meetup here.
+type DirectoryListing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shelf         uint32                 `protobuf:"varint,1,opt,name=shelf,proto3" json:"shelf,omitempty"` // From 1.
+	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"` // From 1.
 	Rank          uint32                 `protobuf:"varint,2,opt,name=rank,proto3" json:"rank,omitempty"`
 	Digest        uint64                 `protobuf:"fixed64,3,opt,name=digest,proto3" json:"digest,omitempty"` // A keyed hash of its keys.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Shelved) Reset() {
-	*x = Shelved{}
+func (x *DirectoryListing) Reset() {
+	*x = DirectoryListing{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Shelved) String() string {
+func (x *DirectoryListing) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Shelved) ProtoMessage() {}
+func (*DirectoryListing) ProtoMessage() {}
 
-func (x *Shelved) ProtoReflect() protoreflect.Message {
+func (x *DirectoryListing) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1676,57 +1676,57 @@ func (x *Shelved) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Shelved.ProtoReflect.Descriptor instead.
-func (*Shelved) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryListing.ProtoReflect.Descriptor instead.
+func (*DirectoryListing) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *Shelved) GetShelf() uint32 {
+func (x *DirectoryListing) GetShard() uint32 {
 	if x != nil {
-		return x.Shelf
+		return x.Shard
 	}
 	return 0
 }
 
-func (x *Shelved) GetRank() uint32 {
+func (x *DirectoryListing) GetRank() uint32 {
 	if x != nil {
 		return x.Rank
 	}
 	return 0
 }
 
-func (x *Shelved) GetDigest() uint64 {
+func (x *DirectoryListing) GetDigest() uint64 {
 	if x != nil {
 		return x.Digest
 	}
 	return 0
 }
 
-// A ShelfEntry is something that may be found. Its owner decides whether it still is.
-type ShelfEntry struct {
+// A DirectoryEntry is something that may be found. Its owner decides whether it still is.
+type DirectoryEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	What          *Findable              `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
+	What          *DirectoryRef          `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
 	Rank          uint32                 `protobuf:"varint,2,opt,name=rank,proto3" json:"rank,omitempty"`
 	Keys          []uint64               `protobuf:"fixed64,3,rep,packed,name=keys,proto3" json:"keys,omitempty"`
-	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // As in ShelfKeys.
+	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // As in DirectoryKeys.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelfEntry) Reset() {
-	*x = ShelfEntry{}
+func (x *DirectoryEntry) Reset() {
+	*x = DirectoryEntry{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelfEntry) String() string {
+func (x *DirectoryEntry) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelfEntry) ProtoMessage() {}
+func (*DirectoryEntry) ProtoMessage() {}
 
-func (x *ShelfEntry) ProtoReflect() protoreflect.Message {
+func (x *DirectoryEntry) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1738,33 +1738,33 @@ func (x *ShelfEntry) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelfEntry.ProtoReflect.Descriptor instead.
-func (*ShelfEntry) Descriptor() ([]byte, []int) {
+// Deprecated: Use DirectoryEntry.ProtoReflect.Descriptor instead.
+func (*DirectoryEntry) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *ShelfEntry) GetWhat() *Findable {
+func (x *DirectoryEntry) GetWhat() *DirectoryRef {
 	if x != nil {
 		return x.What
 	}
 	return nil
 }
 
-func (x *ShelfEntry) GetRank() uint32 {
+func (x *DirectoryEntry) GetRank() uint32 {
 	if x != nil {
 		return x.Rank
 	}
 	return 0
 }
 
-func (x *ShelfEntry) GetKeys() []uint64 {
+func (x *DirectoryEntry) GetKeys() []uint64 {
 	if x != nil {
 		return x.Keys
 	}
 	return nil
 }
 
-func (x *ShelfEntry) GetMinute() uint32 {
+func (x *DirectoryEntry) GetMinute() uint32 {
 	if x != nil {
 		return x.Minute
 	}
@@ -1869,8 +1869,8 @@ func (x *ListedPage) GetDistrict() string {
 	return ""
 }
 
-// Dismissed is something that the user does not want to be recommended.
-type Dismissed struct {
+// Dismissal is something that the user does not want to be recommended.
+type Dismissal struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // 0: the tribe.
@@ -1879,20 +1879,20 @@ type Dismissed struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Dismissed) Reset() {
-	*x = Dismissed{}
+func (x *Dismissal) Reset() {
+	*x = Dismissal{}
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Dismissed) String() string {
+func (x *Dismissal) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Dismissed) ProtoMessage() {}
+func (*Dismissal) ProtoMessage() {}
 
-func (x *Dismissed) ProtoReflect() protoreflect.Message {
+func (x *Dismissal) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_discovery_discovery_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1904,26 +1904,26 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
-func (*Dismissed) Descriptor() ([]byte, []int) {
+// Deprecated: Use Dismissal.ProtoReflect.Descriptor instead.
+func (*Dismissal) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *Dismissed) GetConversationId() uint64 {
+func (x *Dismissal) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *Dismissed) GetSeq() uint64 {
+func (x *Dismissal) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Dismissed) GetAt() int64 {
+func (x *Dismissal) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
@@ -1934,10 +1934,9 @@ var File_actors_feature_discovery_discovery_proto protoreflect.FileDescriptor
 
 const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a actors/feature/posts/posts.proto\x1a\x17actors/pb/options.proto\"\xb2\x04\n" +
-	"\n" +
-	"Discovered\x12,\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.Discovered.KindR\x04kind\x12'\n" +
+	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a actors/feature/posts/posts.proto\x1a\x17actors/pb/options.proto\"\xb8\x04\n" +
+	"\rDiscoveryItem\x12/\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x12\n" +
@@ -1959,24 +1958,24 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
 	"\x06MEETUP\x10\x03\x12\b\n" +
 	"\x04PAGE\x10\x04\x12\b\n" +
-	"\x04POST\x10\x05\"\xb1\x01\n" +
+	"\x04POST\x10\x05\"\xb4\x01\n" +
 	"\x0fDiscoverRequest\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x1a\n" +
-	"\bdistrict\x18\x03 \x01(\tR\bdistrict\x12,\n" +
-	"\x04kind\x18\x04 \x01(\x0e2\x18.kith.v1.Discovered.KindR\x04kind\x12\x16\n" +
+	"\bdistrict\x18\x03 \x01(\tR\bdistrict\x12/\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"U\n" +
-	"\x10DiscoverResponse\x12)\n" +
-	"\x05found\x18\x01 \x03(\v2\x13.kith.v1.DiscoveredR\x05found\x12\x16\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\"X\n" +
+	"\x10DiscoverResponse\x12,\n" +
+	"\x05found\x18\x01 \x03(\v2\x16.kith.v1.DiscoveryItemR\x05found\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\".\n" +
 	"\x10RecommendRequest\x12\x1a\n" +
-	"\bdistrict\x18\x01 \x01(\tR\bdistrict\"K\n" +
-	"\x11RecommendResponse\x126\n" +
-	"\vrecommended\x18\x01 \x03(\v2\x14.kith.v1.RecommendedR\vrecommended\"\xef\x01\n" +
-	"\vRecommended\x12'\n" +
-	"\x04what\x18\x01 \x01(\v2\x13.kith.v1.DiscoveredR\x04what\x123\n" +
-	"\x06reason\x18\x02 \x01(\x0e2\x1b.kith.v1.Recommended.ReasonR\x06reason\x12\x10\n" +
+	"\bdistrict\x18\x01 \x01(\tR\bdistrict\"N\n" +
+	"\x11RecommendResponse\x129\n" +
+	"\vrecommended\x18\x01 \x03(\v2\x17.kith.v1.RecommendationR\vrecommended\"\xf8\x01\n" +
+	"\x0eRecommendation\x12*\n" +
+	"\x04what\x18\x01 \x01(\v2\x16.kith.v1.DiscoveryItemR\x04what\x126\n" +
+	"\x06reason\x18\x02 \x01(\x0e2\x1e.kith.v1.Recommendation.ReasonR\x06reason\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x12\n" +
 	"\x04like\x18\x04 \x01(\tR\x04like\"\\\n" +
 	"\x06Reason\x12\x16\n" +
@@ -1998,61 +1997,60 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x14GetListedPageRequest\"G\n" +
 	"\x15GetListedPageResponse\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
-	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"a\n" +
-	"\x17GatherDiscoveredRequest\x120\n" +
-	"\x06sought\x18\x01 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\x12\x14\n" +
+	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"b\n" +
+	"\x18CollectDiscoveredRequest\x120\n" +
+	"\x06filter\x18\x01 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06filter\x12\x14\n" +
 	"\x05minor\x18\x02 \x01(\bR\x05minor\"f\n" +
 	"\x16PickRecommendedRequest\x12\x1a\n" +
 	"\bdistrict\x18\x01 \x01(\tR\bdistrict\x120\n" +
-	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissedR\tdismissed\"\x95\x01\n" +
-	"\x12LookOnShelfRequest\x12\x14\n" +
-	"\x05shelf\x18\x01 \x01(\tR\x05shelf\x12$\n" +
-	"\x03any\x18\x02 \x03(\v2\x12.kith.v1.ShelfKeysR\x03any\x12\x14\n" +
+	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissalR\tdismissed\"\x9b\x01\n" +
+	"\x14ScanDirectoryRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\tR\x05shard\x12(\n" +
+	"\x03any\x18\x02 \x03(\v2\x16.kith.v1.DirectoryKeysR\x03any\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x17\n" +
-	"\aby_time\x18\x05 \x01(\bR\x06byTime\"V\n" +
-	"\x13LookOnShelfResponse\x12%\n" +
-	"\x04hits\x18\x01 \x03(\v2\x11.kith.v1.ShelfHitR\x04hits\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"G\n" +
-	"\bShelfHit\x12\x14\n" +
-	"\x05place\x18\x01 \x01(\x04R\x05place\x12%\n" +
-	"\x04what\x18\x02 \x01(\v2\x11.kith.v1.FindableR\x04what\"Y\n" +
-	"\bFindable\x12'\n" +
+	"\aby_time\x18\x05 \x01(\bR\x06byTime\"\\\n" +
+	"\x15ScanDirectoryResponse\x12)\n" +
+	"\x04hits\x18\x01 \x03(\v2\x15.kith.v1.DirectoryHitR\x04hits\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"O\n" +
+	"\fDirectoryHit\x12\x14\n" +
+	"\x05place\x18\x01 \x01(\x04R\x05place\x12)\n" +
+	"\x04what\x18\x02 \x01(\v2\x15.kith.v1.DirectoryRefR\x04what\"]\n" +
+	"\fDirectoryRef\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\x04R\x04user\"Q\n" +
-	"\x12FileOnShelfRequest\x12\x14\n" +
-	"\x05shelf\x18\x01 \x01(\rR\x05shelf\x12%\n" +
-	"\x04what\x18\x02 \x01(\v2\x11.kith.v1.FindableR\x04what\"\x15\n" +
-	"\x13FileOnShelfResponse\"M\n" +
-	"\x10ShelfKeysRequest\x12'\n" +
+	"\x04user\x18\x03 \x01(\x04R\x04user\"Y\n" +
+	"\x16UpdateDirectoryRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12)\n" +
+	"\x04what\x18\x02 \x01(\v2\x15.kith.v1.DirectoryRefR\x04what\"\x19\n" +
+	"\x17UpdateDirectoryResponse\"Q\n" +
+	"\x14DirectoryKeysRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"*\n" +
-	"\x14PageShelfKeysRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"a\n" +
-	"\tShelfKeys\x12\x12\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\".\n" +
+	"\x18PageDirectoryKeysRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"e\n" +
+	"\rDirectoryKeys\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\x06R\x04keys\x12\x14\n" +
-	"\x05shelf\x18\x02 \x01(\rR\x05shelf\x12\x12\n" +
+	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04rank\x18\x03 \x01(\rR\x04rank\x12\x16\n" +
 	"\x06minute\x18\x04 \x01(\rR\x06minute\"\x84\x01\n" +
 	"\x15ShowDiscoveredRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x120\n" +
-	"\x06sought\x18\x03 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\"a\n" +
+	"\x06filter\x18\x03 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06filter\"a\n" +
 	"\x19ShowDiscoveredPageRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x120\n" +
-	"\x06sought\x18\x02 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06sought\"F\n" +
-	"\x14ReviewShelvedRequest\x12\x14\n" +
+	"\x06filter\x18\x02 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06filter\"G\n" +
+	"\x15ReviewListingsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x17\n" +
-	"\x15ReviewShelvedResponse\"\x97\x01\n" +
-	"\aShelved\x12\x14\n" +
-	"\x05shelf\x18\x01 \x01(\rR\x05shelf\x12\x12\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
+	"\x16ReviewListingsResponse\"\xa0\x01\n" +
+	"\x10DirectoryListing\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\x06R\x06digest:J\x9a\xb5\x18F\b\xc8\x03\x1a2to keep the directory of what is public up to date0\x03@\x01J\x01\x06R\x04postX\x01\"\xa4\x01\n" +
-	"\n" +
-	"ShelfEntry\x12%\n" +
-	"\x04what\x18\x01 \x01(\v2\x11.kith.v1.FindableR\x04what\x12\x12\n" +
+	"\x06digest\x18\x03 \x01(\x06R\x06digest:J\x9a\xb5\x18F\b\xc8\x03\x1a2to keep the directory of what is public up to date0\x03@\x01J\x01\x06R\x04postX\x01\"\xac\x01\n" +
+	"\x0eDirectoryEntry\x12)\n" +
+	"\x04what\x18\x01 \x01(\v2\x15.kith.v1.DirectoryRefR\x04what\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x12\n" +
 	"\x04keys\x18\x03 \x03(\x06R\x04keys\x12\x16\n" +
 	"\x06minute\x18\x04 \x01(\rR\x06minute:/\x9a\xb5\x18+\b\xc9\x03\x1a\x16to find what is public0\x03@\x01J\x01\x06R\x05entryX\x01\"Z\n" +
@@ -2063,25 +2061,26 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"ListedPage\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
 	"\bdistrict\x18\x02 \x01(\tR\bdistrict:p\x9a\xb5\x18l\b\x90\x04\x1aXto let adults find the user's page by the tags and the district that the user has chosen*\aprofile0\x01@\x01X\x01\"\xc8\x01\n" +
-	"\tDismissed\x12'\n" +
+	"\tDismissal\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:p\x9a\xb5\x18l\b\xcb\x03\x1a8to recommend nothing in which the user is not interested*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\xcc\t\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:p\x9a\xb5\x18l\b\xcb\x03\x1a8to recommend nothing in which the user is not interested*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x86\n" +
+	"\n" +
 	"\tDiscovery\x12L\n" +
 	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12S\n" +
 	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12_\n" +
 	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12W\n" +
 	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12U\n" +
-	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
-	"\x06Gather\x12 .kith.v1.GatherDiscoveredRequest\x1a\x19.kith.v1.DiscoverResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12R\n" +
-	"\x04Pick\x12\x1f.kith.v1.PickRecommendedRequest\x1a\x1a.kith.v1.RecommendResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12W\n" +
-	"\x04Look\x12\x1b.kith.v1.LookOnShelfRequest\x1a\x1c.kith.v1.LookOnShelfResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shelf(\x01@\x01\x90\x02\x01\x12O\n" +
-	"\x04File\x12\x1b.kith.v1.FileOnShelfRequest\x1a\x1c.kith.v1.FileOnShelfResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12U\n" +
-	"\x04Keys\x12\x19.kith.v1.ShelfKeysRequest\x1a\x12.kith.v1.ShelfKeys\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12R\n" +
-	"\bPageKeys\x12\x1d.kith.v1.PageShelfKeysRequest\x1a\x12.kith.v1.ShelfKeys\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
-	"\x04Show\x12\x1e.kith.v1.ShowDiscoveredRequest\x1a\x13.kith.v1.Discovered\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
-	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x13.kith.v1.Discovered\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12U\n" +
-	"\x06Review\x12\x1d.kith.v1.ReviewShelvedRequest\x1a\x1e.kith.v1.ReviewShelvedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12V\n" +
+	"\aCollect\x12!.kith.v1.CollectDiscoveredRequest\x1a\x19.kith.v1.DiscoverResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12R\n" +
+	"\x04Pick\x12\x1f.kith.v1.PickRecommendedRequest\x1a\x1a.kith.v1.RecommendResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12d\n" +
+	"\rScanDirectory\x12\x1d.kith.v1.ScanDirectoryRequest\x1a\x1e.kith.v1.ScanDirectoryResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12b\n" +
+	"\x0fUpdateDirectory\x12\x1f.kith.v1.UpdateDirectoryRequest\x1a .kith.v1.UpdateDirectoryResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12]\n" +
+	"\x04Keys\x12\x1d.kith.v1.DirectoryKeysRequest\x1a\x16.kith.v1.DirectoryKeys\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\bPageKeys\x12!.kith.v1.PageDirectoryKeysRequest\x1a\x16.kith.v1.DirectoryKeys\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12^\n" +
+	"\x04Show\x12\x1e.kith.v1.ShowDiscoveredRequest\x1a\x16.kith.v1.DiscoveryItem\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
+	"\bShowPage\x12\".kith.v1.ShowDiscoveredPageRequest\x1a\x16.kith.v1.DiscoveryItem\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12W\n" +
+	"\x06Review\x12\x1e.kith.v1.ReviewListingsRequest\x1a\x1f.kith.v1.ReviewListingsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_discovery_discovery_proto_rawDescOnce sync.Once
@@ -2098,40 +2097,40 @@ func file_actors_feature_discovery_discovery_proto_rawDescGZIP() []byte {
 var file_actors_feature_discovery_discovery_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_actors_feature_discovery_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_actors_feature_discovery_discovery_proto_goTypes = []any{
-	(Discovered_Kind)(0),               // 0: kith.v1.Discovered.Kind
-	(Recommended_Reason)(0),            // 1: kith.v1.Recommended.Reason
-	(*Discovered)(nil),                 // 2: kith.v1.Discovered
+	(DiscoveryItem_Kind)(0),            // 0: kith.v1.DiscoveryItem.Kind
+	(Recommendation_Reason)(0),         // 1: kith.v1.Recommendation.Reason
+	(*DiscoveryItem)(nil),              // 2: kith.v1.DiscoveryItem
 	(*DiscoverRequest)(nil),            // 3: kith.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),           // 4: kith.v1.DiscoverResponse
 	(*RecommendRequest)(nil),           // 5: kith.v1.RecommendRequest
 	(*RecommendResponse)(nil),          // 6: kith.v1.RecommendResponse
-	(*Recommended)(nil),                // 7: kith.v1.Recommended
+	(*Recommendation)(nil),             // 7: kith.v1.Recommendation
 	(*DismissRecommendedRequest)(nil),  // 8: kith.v1.DismissRecommendedRequest
 	(*DismissRecommendedResponse)(nil), // 9: kith.v1.DismissRecommendedResponse
 	(*SetListedPageRequest)(nil),       // 10: kith.v1.SetListedPageRequest
 	(*SetListedPageResponse)(nil),      // 11: kith.v1.SetListedPageResponse
 	(*GetListedPageRequest)(nil),       // 12: kith.v1.GetListedPageRequest
 	(*GetListedPageResponse)(nil),      // 13: kith.v1.GetListedPageResponse
-	(*GatherDiscoveredRequest)(nil),    // 14: kith.v1.GatherDiscoveredRequest
+	(*CollectDiscoveredRequest)(nil),   // 14: kith.v1.CollectDiscoveredRequest
 	(*PickRecommendedRequest)(nil),     // 15: kith.v1.PickRecommendedRequest
-	(*LookOnShelfRequest)(nil),         // 16: kith.v1.LookOnShelfRequest
-	(*LookOnShelfResponse)(nil),        // 17: kith.v1.LookOnShelfResponse
-	(*ShelfHit)(nil),                   // 18: kith.v1.ShelfHit
-	(*Findable)(nil),                   // 19: kith.v1.Findable
-	(*FileOnShelfRequest)(nil),         // 20: kith.v1.FileOnShelfRequest
-	(*FileOnShelfResponse)(nil),        // 21: kith.v1.FileOnShelfResponse
-	(*ShelfKeysRequest)(nil),           // 22: kith.v1.ShelfKeysRequest
-	(*PageShelfKeysRequest)(nil),       // 23: kith.v1.PageShelfKeysRequest
-	(*ShelfKeys)(nil),                  // 24: kith.v1.ShelfKeys
+	(*ScanDirectoryRequest)(nil),       // 16: kith.v1.ScanDirectoryRequest
+	(*ScanDirectoryResponse)(nil),      // 17: kith.v1.ScanDirectoryResponse
+	(*DirectoryHit)(nil),               // 18: kith.v1.DirectoryHit
+	(*DirectoryRef)(nil),               // 19: kith.v1.DirectoryRef
+	(*UpdateDirectoryRequest)(nil),     // 20: kith.v1.UpdateDirectoryRequest
+	(*UpdateDirectoryResponse)(nil),    // 21: kith.v1.UpdateDirectoryResponse
+	(*DirectoryKeysRequest)(nil),       // 22: kith.v1.DirectoryKeysRequest
+	(*PageDirectoryKeysRequest)(nil),   // 23: kith.v1.PageDirectoryKeysRequest
+	(*DirectoryKeys)(nil),              // 24: kith.v1.DirectoryKeys
 	(*ShowDiscoveredRequest)(nil),      // 25: kith.v1.ShowDiscoveredRequest
 	(*ShowDiscoveredPageRequest)(nil),  // 26: kith.v1.ShowDiscoveredPageRequest
-	(*ReviewShelvedRequest)(nil),       // 27: kith.v1.ReviewShelvedRequest
-	(*ReviewShelvedResponse)(nil),      // 28: kith.v1.ReviewShelvedResponse
-	(*Shelved)(nil),                    // 29: kith.v1.Shelved
-	(*ShelfEntry)(nil),                 // 30: kith.v1.ShelfEntry
+	(*ReviewListingsRequest)(nil),      // 27: kith.v1.ReviewListingsRequest
+	(*ReviewListingsResponse)(nil),     // 28: kith.v1.ReviewListingsResponse
+	(*DirectoryListing)(nil),           // 29: kith.v1.DirectoryListing
+	(*DirectoryEntry)(nil),             // 30: kith.v1.DirectoryEntry
 	(*KeyedEntry)(nil),                 // 31: kith.v1.KeyedEntry
 	(*ListedPage)(nil),                 // 32: kith.v1.ListedPage
-	(*Dismissed)(nil),                  // 33: kith.v1.Dismissed
+	(*Dismissal)(nil),                  // 33: kith.v1.Dismissal
 	(*Image)(nil),                      // 34: kith.v1.Image
 	(JoinRule)(0),                      // 35: kith.v1.JoinRule
 	(*PostItem)(nil),                   // 36: kith.v1.PostItem
@@ -2139,54 +2138,54 @@ var file_actors_feature_discovery_discovery_proto_goTypes = []any{
 	(*PersonItem)(nil),                 // 38: kith.v1.PersonItem
 }
 var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.Discovered.kind:type_name -> kith.v1.Discovered.Kind
-	34, // 1: kith.v1.Discovered.cover:type_name -> kith.v1.Image
-	35, // 2: kith.v1.Discovered.join_rule:type_name -> kith.v1.JoinRule
-	36, // 3: kith.v1.Discovered.post:type_name -> kith.v1.PostItem
-	37, // 4: kith.v1.Discovered.meetup:type_name -> kith.v1.MeetupItem
-	38, // 5: kith.v1.Discovered.person:type_name -> kith.v1.PersonItem
-	0,  // 6: kith.v1.DiscoverRequest.kind:type_name -> kith.v1.Discovered.Kind
-	2,  // 7: kith.v1.DiscoverResponse.found:type_name -> kith.v1.Discovered
-	7,  // 8: kith.v1.RecommendResponse.recommended:type_name -> kith.v1.Recommended
-	2,  // 9: kith.v1.Recommended.what:type_name -> kith.v1.Discovered
-	1,  // 10: kith.v1.Recommended.reason:type_name -> kith.v1.Recommended.Reason
-	3,  // 11: kith.v1.GatherDiscoveredRequest.sought:type_name -> kith.v1.DiscoverRequest
-	33, // 12: kith.v1.PickRecommendedRequest.dismissed:type_name -> kith.v1.Dismissed
-	24, // 13: kith.v1.LookOnShelfRequest.any:type_name -> kith.v1.ShelfKeys
-	18, // 14: kith.v1.LookOnShelfResponse.hits:type_name -> kith.v1.ShelfHit
-	19, // 15: kith.v1.ShelfHit.what:type_name -> kith.v1.Findable
-	19, // 16: kith.v1.FileOnShelfRequest.what:type_name -> kith.v1.Findable
-	3,  // 17: kith.v1.ShowDiscoveredRequest.sought:type_name -> kith.v1.DiscoverRequest
-	3,  // 18: kith.v1.ShowDiscoveredPageRequest.sought:type_name -> kith.v1.DiscoverRequest
-	19, // 19: kith.v1.ShelfEntry.what:type_name -> kith.v1.Findable
+	0,  // 0: kith.v1.DiscoveryItem.kind:type_name -> kith.v1.DiscoveryItem.Kind
+	34, // 1: kith.v1.DiscoveryItem.cover:type_name -> kith.v1.Image
+	35, // 2: kith.v1.DiscoveryItem.join_rule:type_name -> kith.v1.JoinRule
+	36, // 3: kith.v1.DiscoveryItem.post:type_name -> kith.v1.PostItem
+	37, // 4: kith.v1.DiscoveryItem.meetup:type_name -> kith.v1.MeetupItem
+	38, // 5: kith.v1.DiscoveryItem.person:type_name -> kith.v1.PersonItem
+	0,  // 6: kith.v1.DiscoverRequest.kind:type_name -> kith.v1.DiscoveryItem.Kind
+	2,  // 7: kith.v1.DiscoverResponse.found:type_name -> kith.v1.DiscoveryItem
+	7,  // 8: kith.v1.RecommendResponse.recommended:type_name -> kith.v1.Recommendation
+	2,  // 9: kith.v1.Recommendation.what:type_name -> kith.v1.DiscoveryItem
+	1,  // 10: kith.v1.Recommendation.reason:type_name -> kith.v1.Recommendation.Reason
+	3,  // 11: kith.v1.CollectDiscoveredRequest.filter:type_name -> kith.v1.DiscoverRequest
+	33, // 12: kith.v1.PickRecommendedRequest.dismissed:type_name -> kith.v1.Dismissal
+	24, // 13: kith.v1.ScanDirectoryRequest.any:type_name -> kith.v1.DirectoryKeys
+	18, // 14: kith.v1.ScanDirectoryResponse.hits:type_name -> kith.v1.DirectoryHit
+	19, // 15: kith.v1.DirectoryHit.what:type_name -> kith.v1.DirectoryRef
+	19, // 16: kith.v1.UpdateDirectoryRequest.what:type_name -> kith.v1.DirectoryRef
+	3,  // 17: kith.v1.ShowDiscoveredRequest.filter:type_name -> kith.v1.DiscoverRequest
+	3,  // 18: kith.v1.ShowDiscoveredPageRequest.filter:type_name -> kith.v1.DiscoverRequest
+	19, // 19: kith.v1.DirectoryEntry.what:type_name -> kith.v1.DirectoryRef
 	3,  // 20: kith.v1.Discovery.Find:input_type -> kith.v1.DiscoverRequest
 	5,  // 21: kith.v1.Discovery.Recommend:input_type -> kith.v1.RecommendRequest
 	8,  // 22: kith.v1.Discovery.Dismiss:input_type -> kith.v1.DismissRecommendedRequest
 	10, // 23: kith.v1.Discovery.SetPage:input_type -> kith.v1.SetListedPageRequest
 	12, // 24: kith.v1.Discovery.GetPage:input_type -> kith.v1.GetListedPageRequest
-	14, // 25: kith.v1.Discovery.Gather:input_type -> kith.v1.GatherDiscoveredRequest
+	14, // 25: kith.v1.Discovery.Collect:input_type -> kith.v1.CollectDiscoveredRequest
 	15, // 26: kith.v1.Discovery.Pick:input_type -> kith.v1.PickRecommendedRequest
-	16, // 27: kith.v1.Discovery.Look:input_type -> kith.v1.LookOnShelfRequest
-	20, // 28: kith.v1.Discovery.File:input_type -> kith.v1.FileOnShelfRequest
-	22, // 29: kith.v1.Discovery.Keys:input_type -> kith.v1.ShelfKeysRequest
-	23, // 30: kith.v1.Discovery.PageKeys:input_type -> kith.v1.PageShelfKeysRequest
+	16, // 27: kith.v1.Discovery.ScanDirectory:input_type -> kith.v1.ScanDirectoryRequest
+	20, // 28: kith.v1.Discovery.UpdateDirectory:input_type -> kith.v1.UpdateDirectoryRequest
+	22, // 29: kith.v1.Discovery.Keys:input_type -> kith.v1.DirectoryKeysRequest
+	23, // 30: kith.v1.Discovery.PageKeys:input_type -> kith.v1.PageDirectoryKeysRequest
 	25, // 31: kith.v1.Discovery.Show:input_type -> kith.v1.ShowDiscoveredRequest
 	26, // 32: kith.v1.Discovery.ShowPage:input_type -> kith.v1.ShowDiscoveredPageRequest
-	27, // 33: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewShelvedRequest
+	27, // 33: kith.v1.Discovery.Review:input_type -> kith.v1.ReviewListingsRequest
 	4,  // 34: kith.v1.Discovery.Find:output_type -> kith.v1.DiscoverResponse
 	6,  // 35: kith.v1.Discovery.Recommend:output_type -> kith.v1.RecommendResponse
 	9,  // 36: kith.v1.Discovery.Dismiss:output_type -> kith.v1.DismissRecommendedResponse
 	11, // 37: kith.v1.Discovery.SetPage:output_type -> kith.v1.SetListedPageResponse
 	13, // 38: kith.v1.Discovery.GetPage:output_type -> kith.v1.GetListedPageResponse
-	4,  // 39: kith.v1.Discovery.Gather:output_type -> kith.v1.DiscoverResponse
+	4,  // 39: kith.v1.Discovery.Collect:output_type -> kith.v1.DiscoverResponse
 	6,  // 40: kith.v1.Discovery.Pick:output_type -> kith.v1.RecommendResponse
-	17, // 41: kith.v1.Discovery.Look:output_type -> kith.v1.LookOnShelfResponse
-	21, // 42: kith.v1.Discovery.File:output_type -> kith.v1.FileOnShelfResponse
-	24, // 43: kith.v1.Discovery.Keys:output_type -> kith.v1.ShelfKeys
-	24, // 44: kith.v1.Discovery.PageKeys:output_type -> kith.v1.ShelfKeys
-	2,  // 45: kith.v1.Discovery.Show:output_type -> kith.v1.Discovered
-	2,  // 46: kith.v1.Discovery.ShowPage:output_type -> kith.v1.Discovered
-	28, // 47: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewShelvedResponse
+	17, // 41: kith.v1.Discovery.ScanDirectory:output_type -> kith.v1.ScanDirectoryResponse
+	21, // 42: kith.v1.Discovery.UpdateDirectory:output_type -> kith.v1.UpdateDirectoryResponse
+	24, // 43: kith.v1.Discovery.Keys:output_type -> kith.v1.DirectoryKeys
+	24, // 44: kith.v1.Discovery.PageKeys:output_type -> kith.v1.DirectoryKeys
+	2,  // 45: kith.v1.Discovery.Show:output_type -> kith.v1.DiscoveryItem
+	2,  // 46: kith.v1.Discovery.ShowPage:output_type -> kith.v1.DiscoveryItem
+	28, // 47: kith.v1.Discovery.Review:output_type -> kith.v1.ReviewListingsResponse
 	34, // [34:48] is the sub-list for method output_type
 	20, // [20:34] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name

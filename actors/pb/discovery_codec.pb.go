@@ -3,11 +3,11 @@
 
 package pb
 
-func (m *Discovered) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Discovered) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Discovered) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Discovered) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Discovered) CloneVT() *Discovered                         { return ProtoClone(m).(*Discovered) }
+func (m *DiscoveryItem) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DiscoveryItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DiscoveryItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DiscoveryItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DiscoveryItem) CloneVT() *DiscoveryItem                      { return ProtoClone(m).(*DiscoveryItem) }
 
 func (m *DiscoverRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DiscoverRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -41,11 +41,13 @@ func (m *RecommendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *RecommendResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *RecommendResponse) CloneVT() *RecommendResponse { return ProtoClone(m).(*RecommendResponse) }
 
-func (m *Recommended) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Recommended) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Recommended) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Recommended) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Recommended) CloneVT() *Recommended                        { return ProtoClone(m).(*Recommended) }
+func (m *Recommendation) SizeVT() int                { return ProtoSize(m) }
+func (m *Recommendation) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *Recommendation) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *Recommendation) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *Recommendation) CloneVT() *Recommendation   { return ProtoClone(m).(*Recommendation) }
 
 func (m *DismissRecommendedRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DismissRecommendedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -107,14 +109,14 @@ func (m *GetListedPageResponse) CloneVT() *GetListedPageResponse {
 	return ProtoClone(m).(*GetListedPageResponse)
 }
 
-func (m *GatherDiscoveredRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *GatherDiscoveredRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *GatherDiscoveredRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CollectDiscoveredRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CollectDiscoveredRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CollectDiscoveredRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *GatherDiscoveredRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *GatherDiscoveredRequest) CloneVT() *GatherDiscoveredRequest {
-	return ProtoClone(m).(*GatherDiscoveredRequest)
+func (m *CollectDiscoveredRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CollectDiscoveredRequest) CloneVT() *CollectDiscoveredRequest {
+	return ProtoClone(m).(*CollectDiscoveredRequest)
 }
 
 func (m *PickRecommendedRequest) SizeVT() int                { return ProtoSize(m) }
@@ -127,81 +129,83 @@ func (m *PickRecommendedRequest) CloneVT() *PickRecommendedRequest {
 	return ProtoClone(m).(*PickRecommendedRequest)
 }
 
-func (m *LookOnShelfRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LookOnShelfRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookOnShelfRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ScanDirectoryRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ScanDirectoryRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScanDirectoryRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookOnShelfRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookOnShelfRequest) CloneVT() *LookOnShelfRequest {
-	return ProtoClone(m).(*LookOnShelfRequest)
+func (m *ScanDirectoryRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScanDirectoryRequest) CloneVT() *ScanDirectoryRequest {
+	return ProtoClone(m).(*ScanDirectoryRequest)
 }
 
-func (m *LookOnShelfResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LookOnShelfResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookOnShelfResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ScanDirectoryResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ScanDirectoryResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScanDirectoryResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookOnShelfResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookOnShelfResponse) CloneVT() *LookOnShelfResponse {
-	return ProtoClone(m).(*LookOnShelfResponse)
+func (m *ScanDirectoryResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScanDirectoryResponse) CloneVT() *ScanDirectoryResponse {
+	return ProtoClone(m).(*ScanDirectoryResponse)
 }
 
-func (m *ShelfHit) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ShelfHit) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ShelfHit) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ShelfHit) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ShelfHit) CloneVT() *ShelfHit                           { return ProtoClone(m).(*ShelfHit) }
+func (m *DirectoryHit) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DirectoryHit) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DirectoryHit) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DirectoryHit) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DirectoryHit) CloneVT() *DirectoryHit                       { return ProtoClone(m).(*DirectoryHit) }
 
-func (m *Findable) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Findable) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Findable) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Findable) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Findable) CloneVT() *Findable                           { return ProtoClone(m).(*Findable) }
+func (m *DirectoryRef) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DirectoryRef) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DirectoryRef) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DirectoryRef) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DirectoryRef) CloneVT() *DirectoryRef                       { return ProtoClone(m).(*DirectoryRef) }
 
-func (m *FileOnShelfRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FileOnShelfRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileOnShelfRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateDirectoryRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDirectoryRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDirectoryRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileOnShelfRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileOnShelfRequest) CloneVT() *FileOnShelfRequest {
-	return ProtoClone(m).(*FileOnShelfRequest)
+func (m *UpdateDirectoryRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDirectoryRequest) CloneVT() *UpdateDirectoryRequest {
+	return ProtoClone(m).(*UpdateDirectoryRequest)
 }
 
-func (m *FileOnShelfResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FileOnShelfResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileOnShelfResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateDirectoryResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDirectoryResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDirectoryResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileOnShelfResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileOnShelfResponse) CloneVT() *FileOnShelfResponse {
-	return ProtoClone(m).(*FileOnShelfResponse)
+func (m *UpdateDirectoryResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDirectoryResponse) CloneVT() *UpdateDirectoryResponse {
+	return ProtoClone(m).(*UpdateDirectoryResponse)
 }
 
-func (m *ShelfKeysRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShelfKeysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShelfKeysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DirectoryKeysRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DirectoryKeysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DirectoryKeysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShelfKeysRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShelfKeysRequest) CloneVT() *ShelfKeysRequest { return ProtoClone(m).(*ShelfKeysRequest) }
+func (m *DirectoryKeysRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DirectoryKeysRequest) CloneVT() *DirectoryKeysRequest {
+	return ProtoClone(m).(*DirectoryKeysRequest)
+}
 
-func (m *PageShelfKeysRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PageShelfKeysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PageShelfKeysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PageDirectoryKeysRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PageDirectoryKeysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PageDirectoryKeysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PageShelfKeysRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PageShelfKeysRequest) CloneVT() *PageShelfKeysRequest {
-	return ProtoClone(m).(*PageShelfKeysRequest)
+func (m *PageDirectoryKeysRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PageDirectoryKeysRequest) CloneVT() *PageDirectoryKeysRequest {
+	return ProtoClone(m).(*PageDirectoryKeysRequest)
 }
 
-func (m *ShelfKeys) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ShelfKeys) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ShelfKeys) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ShelfKeys) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ShelfKeys) CloneVT() *ShelfKeys                          { return ProtoClone(m).(*ShelfKeys) }
+func (m *DirectoryKeys) SizeVT() int                                  { return ProtoSize(m) }
+func (m *DirectoryKeys) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *DirectoryKeys) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *DirectoryKeys) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *DirectoryKeys) CloneVT() *DirectoryKeys                      { return ProtoClone(m).(*DirectoryKeys) }
 
 func (m *ShowDiscoveredRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ShowDiscoveredRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -223,37 +227,41 @@ func (m *ShowDiscoveredPageRequest) CloneVT() *ShowDiscoveredPageRequest {
 	return ProtoClone(m).(*ShowDiscoveredPageRequest)
 }
 
-func (m *ReviewShelvedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewShelvedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewShelvedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReviewListingsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewListingsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewListingsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReviewShelvedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewShelvedRequest) CloneVT() *ReviewShelvedRequest {
-	return ProtoClone(m).(*ReviewShelvedRequest)
+func (m *ReviewListingsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewListingsRequest) CloneVT() *ReviewListingsRequest {
+	return ProtoClone(m).(*ReviewListingsRequest)
 }
 
-func (m *ReviewShelvedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewShelvedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewShelvedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReviewListingsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewListingsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewListingsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReviewShelvedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewShelvedResponse) CloneVT() *ReviewShelvedResponse {
-	return ProtoClone(m).(*ReviewShelvedResponse)
+func (m *ReviewListingsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewListingsResponse) CloneVT() *ReviewListingsResponse {
+	return ProtoClone(m).(*ReviewListingsResponse)
 }
 
-func (m *Shelved) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Shelved) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Shelved) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Shelved) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Shelved) CloneVT() *Shelved                            { return ProtoClone(m).(*Shelved) }
+func (m *DirectoryListing) SizeVT() int                { return ProtoSize(m) }
+func (m *DirectoryListing) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DirectoryListing) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DirectoryListing) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DirectoryListing) CloneVT() *DirectoryListing { return ProtoClone(m).(*DirectoryListing) }
 
-func (m *ShelfEntry) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ShelfEntry) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ShelfEntry) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ShelfEntry) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ShelfEntry) CloneVT() *ShelfEntry                         { return ProtoClone(m).(*ShelfEntry) }
+func (m *DirectoryEntry) SizeVT() int                { return ProtoSize(m) }
+func (m *DirectoryEntry) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DirectoryEntry) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DirectoryEntry) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DirectoryEntry) CloneVT() *DirectoryEntry   { return ProtoClone(m).(*DirectoryEntry) }
 
 func (m *KeyedEntry) SizeVT() int                                  { return ProtoSize(m) }
 func (m *KeyedEntry) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -267,8 +275,8 @@ func (m *ListedPage) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *ListedPage) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *ListedPage) CloneVT() *ListedPage                         { return ProtoClone(m).(*ListedPage) }
 
-func (m *Dismissed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Dismissed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Dismissed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Dismissed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Dismissed) CloneVT() *Dismissed                          { return ProtoClone(m).(*Dismissed) }
+func (m *Dismissal) SizeVT() int                                  { return ProtoSize(m) }
+func (m *Dismissal) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *Dismissal) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *Dismissal) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *Dismissal) CloneVT() *Dismissal                          { return ProtoClone(m).(*Dismissal) }

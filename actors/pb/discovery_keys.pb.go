@@ -3,40 +3,40 @@
 
 package pb
 
-// ShelvedKey is the key of a row of Shelved.
-type ShelvedKey struct {
+// DirectoryListingKey is the key of a row of DirectoryListing.
+type DirectoryListingKey struct {
 	Post uint64
 }
 
 // Row says which rows have such keys.
-func (ShelvedKey) Row() *Shelved { return nil }
+func (DirectoryListingKey) Row() *DirectoryListing { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ShelvedKey) AppendTo(b Key) Key {
+func (k DirectoryListingKey) AppendTo(b Key) Key {
 	return b.U64(k.Post)
 }
 
 // TakeFrom splits off a leading key.
-func (ShelvedKey) TakeFrom(b Key) (k ShelvedKey, rest Key) {
+func (DirectoryListingKey) TakeFrom(b Key) (k DirectoryListingKey, rest Key) {
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// ShelfEntryKey is the key of a row of ShelfEntry.
-type ShelfEntryKey struct {
+// DirectoryEntryKey is the key of a row of DirectoryEntry.
+type DirectoryEntryKey struct {
 	Entry uint64
 }
 
 // Row says which rows have such keys.
-func (ShelfEntryKey) Row() *ShelfEntry { return nil }
+func (DirectoryEntryKey) Row() *DirectoryEntry { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ShelfEntryKey) AppendTo(b Key) Key {
+func (k DirectoryEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Entry)
 }
 
 // TakeFrom splits off a leading key.
-func (ShelfEntryKey) TakeFrom(b Key) (k ShelfEntryKey, rest Key) {
+func (DirectoryEntryKey) TakeFrom(b Key) (k DirectoryEntryKey, rest Key) {
 	k.Entry, b = b.TakeU64()
 	return k, b
 }
@@ -67,28 +67,28 @@ func KeyedEntryByHash(hash uint64) Prefix[KeyedEntryKey] {
 	return Prefix[KeyedEntryKey](Key(nil).U64(hash))
 }
 
-// DismissedKey is the key of a row of Dismissed.
-type DismissedKey struct {
+// DismissalKey is the key of a row of Dismissal.
+type DismissalKey struct {
 	Conversation uint64
 	Post         uint64
 }
 
 // Row says which rows have such keys.
-func (DismissedKey) Row() *Dismissed { return nil }
+func (DismissalKey) Row() *Dismissal { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k DismissedKey) AppendTo(b Key) Key {
+func (k DismissalKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
 // TakeFrom splits off a leading key.
-func (DismissedKey) TakeFrom(b Key) (k DismissedKey, rest Key) {
+func (DismissalKey) TakeFrom(b Key) (k DismissalKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// DismissedByConversation names the rows whose keys begin so.
-func DismissedByConversation(conversation uint64) Prefix[DismissedKey] {
-	return Prefix[DismissedKey](Key(nil).U64(conversation))
+// DismissalByConversation names the rows whose keys begin so.
+func DismissalByConversation(conversation uint64) Prefix[DismissalKey] {
+	return Prefix[DismissalKey](Key(nil).U64(conversation))
 }

@@ -825,27 +825,27 @@ func (*RevealResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{16}
 }
 
-type UnmeetRequest struct {
+type DeleteMeetingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnmeetRequest) Reset() {
-	*x = UnmeetRequest{}
+func (x *DeleteMeetingsRequest) Reset() {
+	*x = DeleteMeetingsRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnmeetRequest) String() string {
+func (x *DeleteMeetingsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnmeetRequest) ProtoMessage() {}
+func (*DeleteMeetingsRequest) ProtoMessage() {}
 
-func (x *UnmeetRequest) ProtoReflect() protoreflect.Message {
+func (x *DeleteMeetingsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -857,38 +857,38 @@ func (x *UnmeetRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnmeetRequest.ProtoReflect.Descriptor instead.
-func (*UnmeetRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteMeetingsRequest.ProtoReflect.Descriptor instead.
+func (*DeleteMeetingsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *UnmeetRequest) GetUser() uint64 {
+func (x *DeleteMeetingsRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type UnmeetResponse struct {
+type DeleteMeetingsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnmeetResponse) Reset() {
-	*x = UnmeetResponse{}
+func (x *DeleteMeetingsResponse) Reset() {
+	*x = DeleteMeetingsResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnmeetResponse) String() string {
+func (x *DeleteMeetingsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnmeetResponse) ProtoMessage() {}
+func (*DeleteMeetingsResponse) ProtoMessage() {}
 
-func (x *UnmeetResponse) ProtoReflect() protoreflect.Message {
+func (x *DeleteMeetingsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -900,12 +900,12 @@ func (x *UnmeetResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnmeetResponse.ProtoReflect.Descriptor instead.
-func (*UnmeetResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteMeetingsResponse.ProtoReflect.Descriptor instead.
+func (*DeleteMeetingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{18}
 }
 
-type WillingRequest struct {
+type MayMeetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
@@ -913,20 +913,20 @@ type WillingRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WillingRequest) Reset() {
-	*x = WillingRequest{}
+func (x *MayMeetRequest) Reset() {
+	*x = MayMeetRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WillingRequest) String() string {
+func (x *MayMeetRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WillingRequest) ProtoMessage() {}
+func (*MayMeetRequest) ProtoMessage() {}
 
-func (x *WillingRequest) ProtoReflect() protoreflect.Message {
+func (x *MayMeetRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -938,26 +938,26 @@ func (x *WillingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WillingRequest.ProtoReflect.Descriptor instead.
-func (*WillingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayMeetRequest.ProtoReflect.Descriptor instead.
+func (*MayMeetRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *WillingRequest) GetUserId() string {
+func (x *MayMeetRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *WillingRequest) GetOtherId() string {
+func (x *MayMeetRequest) GetOtherId() string {
 	if x != nil {
 		return x.OtherId
 	}
 	return ""
 }
 
-type WillingResponse struct {
+type MayMeetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	Knows         bool                   `protobuf:"varint,2,opt,name=knows,proto3" json:"knows,omitempty"` // They have learned of it, and not forgotten it.
@@ -965,20 +965,20 @@ type WillingResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WillingResponse) Reset() {
-	*x = WillingResponse{}
+func (x *MayMeetResponse) Reset() {
+	*x = MayMeetResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WillingResponse) String() string {
+func (x *MayMeetResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WillingResponse) ProtoMessage() {}
+func (*MayMeetResponse) ProtoMessage() {}
 
-func (x *WillingResponse) ProtoReflect() protoreflect.Message {
+func (x *MayMeetResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -990,26 +990,26 @@ func (x *WillingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WillingResponse.ProtoReflect.Descriptor instead.
-func (*WillingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayMeetResponse.ProtoReflect.Descriptor instead.
+func (*MayMeetResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *WillingResponse) GetYes() bool {
+func (x *MayMeetResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-func (x *WillingResponse) GetKnows() bool {
+func (x *MayMeetResponse) GetKnows() bool {
 	if x != nil {
 		return x.Knows
 	}
 	return false
 }
 
-type LeadToMeetingRequest struct {
+type LinkMeetingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
@@ -1018,20 +1018,20 @@ type LeadToMeetingRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LeadToMeetingRequest) Reset() {
-	*x = LeadToMeetingRequest{}
+func (x *LinkMeetingRequest) Reset() {
+	*x = LinkMeetingRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeadToMeetingRequest) String() string {
+func (x *LinkMeetingRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeadToMeetingRequest) ProtoMessage() {}
+func (*LinkMeetingRequest) ProtoMessage() {}
 
-func (x *LeadToMeetingRequest) ProtoReflect() protoreflect.Message {
+func (x *LinkMeetingRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1043,52 +1043,52 @@ func (x *LeadToMeetingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeadToMeetingRequest.ProtoReflect.Descriptor instead.
-func (*LeadToMeetingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use LinkMeetingRequest.ProtoReflect.Descriptor instead.
+func (*LinkMeetingRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *LeadToMeetingRequest) GetUser() uint64 {
+func (x *LinkMeetingRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-func (x *LeadToMeetingRequest) GetPart() uint32 {
+func (x *LinkMeetingRequest) GetPart() uint32 {
 	if x != nil {
 		return x.Part
 	}
 	return 0
 }
 
-func (x *LeadToMeetingRequest) GetWord() []byte {
+func (x *LinkMeetingRequest) GetWord() []byte {
 	if x != nil {
 		return x.Word
 	}
 	return nil
 }
 
-type LeadToMeetingResponse struct {
+type LinkMeetingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LeadToMeetingResponse) Reset() {
-	*x = LeadToMeetingResponse{}
+func (x *LinkMeetingResponse) Reset() {
+	*x = LinkMeetingResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeadToMeetingResponse) String() string {
+func (x *LinkMeetingResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeadToMeetingResponse) ProtoMessage() {}
+func (*LinkMeetingResponse) ProtoMessage() {}
 
-func (x *LeadToMeetingResponse) ProtoReflect() protoreflect.Message {
+func (x *LinkMeetingResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1100,12 +1100,12 @@ func (x *LeadToMeetingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeadToMeetingResponse.ProtoReflect.Descriptor instead.
-func (*LeadToMeetingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use LinkMeetingResponse.ProtoReflect.Descriptor instead.
+func (*LinkMeetingResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{22}
 }
 
-type LearnEncounterRequest struct {
+type AddEncounterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`
@@ -1113,20 +1113,20 @@ type LearnEncounterRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LearnEncounterRequest) Reset() {
-	*x = LearnEncounterRequest{}
+func (x *AddEncounterRequest) Reset() {
+	*x = AddEncounterRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LearnEncounterRequest) String() string {
+func (x *AddEncounterRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LearnEncounterRequest) ProtoMessage() {}
+func (*AddEncounterRequest) ProtoMessage() {}
 
-func (x *LearnEncounterRequest) ProtoReflect() protoreflect.Message {
+func (x *AddEncounterRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1138,45 +1138,45 @@ func (x *LearnEncounterRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LearnEncounterRequest.ProtoReflect.Descriptor instead.
-func (*LearnEncounterRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AddEncounterRequest.ProtoReflect.Descriptor instead.
+func (*AddEncounterRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *LearnEncounterRequest) GetUserId() string {
+func (x *AddEncounterRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *LearnEncounterRequest) GetPart() uint32 {
+func (x *AddEncounterRequest) GetPart() uint32 {
 	if x != nil {
 		return x.Part
 	}
 	return 0
 }
 
-type LearnEncounterResponse struct {
+type AddEncounterResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LearnEncounterResponse) Reset() {
-	*x = LearnEncounterResponse{}
+func (x *AddEncounterResponse) Reset() {
+	*x = AddEncounterResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LearnEncounterResponse) String() string {
+func (x *AddEncounterResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LearnEncounterResponse) ProtoMessage() {}
+func (*AddEncounterResponse) ProtoMessage() {}
 
-func (x *LearnEncounterResponse) ProtoReflect() protoreflect.Message {
+func (x *AddEncounterResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1188,32 +1188,32 @@ func (x *LearnEncounterResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LearnEncounterResponse.ProtoReflect.Descriptor instead.
-func (*LearnEncounterResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AddEncounterResponse.ProtoReflect.Descriptor instead.
+func (*AddEncounterResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{24}
 }
 
-type UnlearnEncounterRequest struct {
+type RemoveEncounterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnlearnEncounterRequest) Reset() {
-	*x = UnlearnEncounterRequest{}
+func (x *RemoveEncounterRequest) Reset() {
+	*x = RemoveEncounterRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnlearnEncounterRequest) String() string {
+func (x *RemoveEncounterRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnlearnEncounterRequest) ProtoMessage() {}
+func (*RemoveEncounterRequest) ProtoMessage() {}
 
-func (x *UnlearnEncounterRequest) ProtoReflect() protoreflect.Message {
+func (x *RemoveEncounterRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1225,38 +1225,38 @@ func (x *UnlearnEncounterRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnlearnEncounterRequest.ProtoReflect.Descriptor instead.
-func (*UnlearnEncounterRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveEncounterRequest.ProtoReflect.Descriptor instead.
+func (*RemoveEncounterRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *UnlearnEncounterRequest) GetUser() uint64 {
+func (x *RemoveEncounterRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type UnlearnEncounterResponse struct {
+type RemoveEncounterResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnlearnEncounterResponse) Reset() {
-	*x = UnlearnEncounterResponse{}
+func (x *RemoveEncounterResponse) Reset() {
+	*x = RemoveEncounterResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnlearnEncounterResponse) String() string {
+func (x *RemoveEncounterResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnlearnEncounterResponse) ProtoMessage() {}
+func (*RemoveEncounterResponse) ProtoMessage() {}
 
-func (x *UnlearnEncounterResponse) ProtoReflect() protoreflect.Message {
+func (x *RemoveEncounterResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1268,32 +1268,32 @@ func (x *UnlearnEncounterResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnlearnEncounterResponse.ProtoReflect.Descriptor instead.
-func (*UnlearnEncounterResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveEncounterResponse.ProtoReflect.Descriptor instead.
+func (*RemoveEncounterResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{26}
 }
 
-type NoticeWaveRequest struct {
+type ReceiveWaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	WithdrawnBy   uint64                 `protobuf:"varint,1,opt,name=withdrawn_by,json=withdrawnBy,proto3" json:"withdrawn_by,omitempty"` // In place of a wave: the user with this number has lost the encounter in which they waved.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NoticeWaveRequest) Reset() {
-	*x = NoticeWaveRequest{}
+func (x *ReceiveWaveRequest) Reset() {
+	*x = ReceiveWaveRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NoticeWaveRequest) String() string {
+func (x *ReceiveWaveRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NoticeWaveRequest) ProtoMessage() {}
+func (*ReceiveWaveRequest) ProtoMessage() {}
 
-func (x *NoticeWaveRequest) ProtoReflect() protoreflect.Message {
+func (x *ReceiveWaveRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1305,38 +1305,38 @@ func (x *NoticeWaveRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NoticeWaveRequest.ProtoReflect.Descriptor instead.
-func (*NoticeWaveRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReceiveWaveRequest.ProtoReflect.Descriptor instead.
+func (*ReceiveWaveRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *NoticeWaveRequest) GetWithdrawnBy() uint64 {
+func (x *ReceiveWaveRequest) GetWithdrawnBy() uint64 {
 	if x != nil {
 		return x.WithdrawnBy
 	}
 	return 0
 }
 
-type NoticeWaveResponse struct {
+type ReceiveWaveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NoticeWaveResponse) Reset() {
-	*x = NoticeWaveResponse{}
+func (x *ReceiveWaveResponse) Reset() {
+	*x = ReceiveWaveResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NoticeWaveResponse) String() string {
+func (x *ReceiveWaveResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NoticeWaveResponse) ProtoMessage() {}
+func (*ReceiveWaveResponse) ProtoMessage() {}
 
-func (x *NoticeWaveResponse) ProtoReflect() protoreflect.Message {
+func (x *ReceiveWaveResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1348,31 +1348,31 @@ func (x *NoticeWaveResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NoticeWaveResponse.ProtoReflect.Descriptor instead.
-func (*NoticeWaveResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReceiveWaveResponse.ProtoReflect.Descriptor instead.
+func (*ReceiveWaveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{28}
 }
 
-type UnwindMeetingsRequest struct {
+type DeleteMeetingsPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnwindMeetingsRequest) Reset() {
-	*x = UnwindMeetingsRequest{}
+func (x *DeleteMeetingsPageRequest) Reset() {
+	*x = DeleteMeetingsPageRequest{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnwindMeetingsRequest) String() string {
+func (x *DeleteMeetingsPageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnwindMeetingsRequest) ProtoMessage() {}
+func (*DeleteMeetingsPageRequest) ProtoMessage() {}
 
-func (x *UnwindMeetingsRequest) ProtoReflect() protoreflect.Message {
+func (x *DeleteMeetingsPageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1384,31 +1384,31 @@ func (x *UnwindMeetingsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnwindMeetingsRequest.ProtoReflect.Descriptor instead.
-func (*UnwindMeetingsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteMeetingsPageRequest.ProtoReflect.Descriptor instead.
+func (*DeleteMeetingsPageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{29}
 }
 
-type UnwindMeetingsResponse struct {
+type DeleteMeetingsPageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnwindMeetingsResponse) Reset() {
-	*x = UnwindMeetingsResponse{}
+func (x *DeleteMeetingsPageResponse) Reset() {
+	*x = DeleteMeetingsPageResponse{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnwindMeetingsResponse) String() string {
+func (x *DeleteMeetingsPageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnwindMeetingsResponse) ProtoMessage() {}
+func (*DeleteMeetingsPageResponse) ProtoMessage() {}
 
-func (x *UnwindMeetingsResponse) ProtoReflect() protoreflect.Message {
+func (x *DeleteMeetingsPageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1420,8 +1420,8 @@ func (x *UnwindMeetingsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnwindMeetingsResponse.ProtoReflect.Descriptor instead.
-func (*UnwindMeetingsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DeleteMeetingsPageResponse.ProtoReflect.Descriptor instead.
+func (*DeleteMeetingsPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{30}
 }
 
@@ -1631,28 +1631,28 @@ func (x *Meeting) GetRevealAt() int64 {
 	return 0
 }
 
-// A MeetingLead names somebody with whom the user has meetings, whichever of them keeps these. The eraser follows it.
-type MeetingLead struct {
+// A MeetingLink names somebody with whom the user has meetings, whichever of them keeps these. The eraser follows it.
+type MeetingLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // The end of the latest part, in Unix milliseconds, so that this row is the last one to go.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MeetingLead) Reset() {
-	*x = MeetingLead{}
+func (x *MeetingLink) Reset() {
+	*x = MeetingLink{}
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MeetingLead) String() string {
+func (x *MeetingLink) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MeetingLead) ProtoMessage() {}
+func (*MeetingLink) ProtoMessage() {}
 
-func (x *MeetingLead) ProtoReflect() protoreflect.Message {
+func (x *MeetingLink) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_encounters_encounters_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1664,12 +1664,12 @@ func (x *MeetingLead) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MeetingLead.ProtoReflect.Descriptor instead.
-func (*MeetingLead) Descriptor() ([]byte, []int) {
+// Deprecated: Use MeetingLink.ProtoReflect.Descriptor instead.
+func (*MeetingLink) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{35}
 }
 
-func (x *MeetingLead) GetAt() int64 {
+func (x *MeetingLink) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
@@ -1791,33 +1791,33 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\rRevealRequest\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x19\n" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\"\x10\n" +
-	"\x0eRevealResponse\"#\n" +
-	"\rUnmeetRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"\x10\n" +
-	"\x0eUnmeetResponse\"D\n" +
-	"\x0eWillingRequest\x12\x17\n" +
+	"\x0eRevealResponse\"+\n" +
+	"\x15DeleteMeetingsRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x18\n" +
+	"\x16DeleteMeetingsResponse\"D\n" +
+	"\x0eMayMeetRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\"9\n" +
-	"\x0fWillingResponse\x12\x10\n" +
+	"\x0fMayMeetResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x14\n" +
-	"\x05knows\x18\x02 \x01(\bR\x05knows\"R\n" +
-	"\x14LeadToMeetingRequest\x12\x12\n" +
+	"\x05knows\x18\x02 \x01(\bR\x05knows\"P\n" +
+	"\x12LinkMeetingRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x12\n" +
-	"\x04word\x18\x03 \x01(\fR\x04word\"\x17\n" +
-	"\x15LeadToMeetingResponse\"D\n" +
-	"\x15LearnEncounterRequest\x12\x17\n" +
+	"\x04word\x18\x03 \x01(\fR\x04word\"\x15\n" +
+	"\x13LinkMeetingResponse\"B\n" +
+	"\x13AddEncounterRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04part\x18\x02 \x01(\rR\x04part\"\x18\n" +
-	"\x16LearnEncounterResponse\"-\n" +
-	"\x17UnlearnEncounterRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"\x1a\n" +
-	"\x18UnlearnEncounterResponse\"6\n" +
-	"\x11NoticeWaveRequest\x12!\n" +
-	"\fwithdrawn_by\x18\x01 \x01(\x04R\vwithdrawnBy\"\x14\n" +
-	"\x12NoticeWaveResponse\"\x17\n" +
-	"\x15UnwindMeetingsRequest\"\x18\n" +
-	"\x16UnwindMeetingsResponse\" \n" +
+	"\x04part\x18\x02 \x01(\rR\x04part\"\x16\n" +
+	"\x14AddEncounterResponse\",\n" +
+	"\x16RemoveEncounterRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x19\n" +
+	"\x17RemoveEncounterResponse\"7\n" +
+	"\x12ReceiveWaveRequest\x12!\n" +
+	"\fwithdrawn_by\x18\x01 \x01(\x04R\vwithdrawnBy\"\x15\n" +
+	"\x13ReceiveWaveResponse\"\x1b\n" +
+	"\x19DeleteMeetingsPageRequest\"\x1c\n" +
+	"\x1aDeleteMeetingsPageResponse\" \n" +
 	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x03\x18\x01\"\xea\x01\n" +
 	"\rReportedWords\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x1a\n" +
@@ -1826,19 +1826,19 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"encounters0\x01@\x01J\x01\aR\x04partX\x01b\x15encounter_report_timer\x05until\"\xa6\x01\n" +
 	"\vWaitingWord\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:~\x9a\xb5\x18z\b\xc9\x02\x1a?to find out whether another phone has reported the same meeting0\x01@\x01J\x02\x05\n" +
-	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xc7\x01\n" +
+	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xc6\x01\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04told\x18\x02 \x01(\bR\x04told\x12\x1b\n" +
-	"\treveal_at\x18\x03 \x01(\x03R\brevealAt:{\x9a\xb5\x18w\b\xca\x02\x1aHto tell two people that they have met, unless they live or work together0\x01@\x01J\x02\x03\aR\x04userR\x04partX\x01b\x0eencounter_lifer\x02at\"r\n" +
-	"\vMeetingLead\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:S\x9a\xb5\x18O\b\xcb\x02\x1a-to delete their meetings when they ask for it0\x01@\x01J\x01\tX\x01b\x0eencounter_lifer\x02at\"\xc3\x01\n" +
+	"\treveal_at\x18\x03 \x01(\x03R\brevealAt:z\x9a\xb5\x18v\b\xca\x02\x1aHto tell two people that they have met, unless they live or work together0\x01@\x01J\x02\x03\aR\x04userR\x04partX\x01b\rencounter_ttlr\x02at\"q\n" +
+	"\vMeetingLink\x12\x0e\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:R\x9a\xb5\x18N\b\xcb\x02\x1a-to delete their meetings when they ask for it0\x01@\x01J\x01\tX\x01b\rencounter_ttlr\x02at\"\xc2\x01\n" +
 	"\tEncounter\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05waved\x18\x03 \x01(\bR\x05waved\x12$\n" +
-	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:Q\x9a\xb5\x18M\b\xcc\x02\x1a\x1fto show them whom they have met*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at2\xd5\t\n" +
+	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:P\x9a\xb5\x18L\b\xcc\x02\x1a\x1fto show them whom they have met*\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at2\xfa\t\n" +
 	"\n" +
 	"Encounters\x12V\n" +
 	"\x06Report\x12\x1e.kith.v1.ReportMeetingsRequest\x1a\x1f.kith.v1.ReportMeetingsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
@@ -1851,17 +1851,18 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x03Met\x12\x13.kith.v1.MetRequest\x1a\x14.kith.v1.MetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12E\n" +
 	"\x06Reveal\x12\x16.kith.v1.RevealRequest\x1a\x17.kith.v1.RevealResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12G\n" +
-	"\x06Unmeet\x12\x16.kith.v1.UnmeetRequest\x1a\x17.kith.v1.UnmeetResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
-	"\aWilling\x12\x17.kith.v1.WillingRequest\x1a\x18.kith.v1.WillingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\x04Lead\x12\x1d.kith.v1.LeadToMeetingRequest\x1a\x1e.kith.v1.LeadToMeetingResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
-	"\x05Learn\x12\x1e.kith.v1.LearnEncounterRequest\x1a\x1f.kith.v1.LearnEncounterResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12\\\n" +
-	"\aUnlearn\x12 .kith.v1.UnlearnEncounterRequest\x1a!.kith.v1.UnlearnEncounterResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12M\n" +
-	"\x06Notice\x12\x1a.kith.v1.NoticeWaveRequest\x1a\x1b.kith.v1.NoticeWaveResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\x06Unwind\x12\x1e.kith.v1.UnwindMeetingsRequest\x1a\x1f.kith.v1.UnwindMeetingsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12_\n" +
+	"\x0eDeleteMeetings\x12\x1e.kith.v1.DeleteMeetingsRequest\x1a\x1f.kith.v1.DeleteMeetingsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
+	"\aMayMeet\x12\x17.kith.v1.MayMeetRequest\x1a\x18.kith.v1.MayMeetResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\vLinkMeeting\x12\x1b.kith.v1.LinkMeetingRequest\x1a\x1c.kith.v1.LinkMeetingResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12N\n" +
+	"\x03Add\x12\x1c.kith.v1.AddEncounterRequest\x1a\x1d.kith.v1.AddEncounterResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Y\n" +
+	"\x06Remove\x12\x1f.kith.v1.RemoveEncounterRequest\x1a .kith.v1.RemoveEncounterResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
+	"\vReceiveWave\x12\x1b.kith.v1.ReceiveWaveRequest\x1a\x1c.kith.v1.ReceiveWaveResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12c\n" +
+	"\n" +
+	"DeletePage\x12\".kith.v1.DeleteMeetingsPageRequest\x1a#.kith.v1.DeleteMeetingsPageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_encounters_encounters_proto_rawDescOnce sync.Once
@@ -1877,43 +1878,43 @@ func file_actors_feature_encounters_encounters_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_encounters_encounters_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_actors_feature_encounters_encounters_proto_goTypes = []any{
-	(*ReportMeetingsRequest)(nil),    // 0: kith.v1.ReportMeetingsRequest
-	(*ReportMeetingsResponse)(nil),   // 1: kith.v1.ReportMeetingsResponse
-	(*ListEncountersRequest)(nil),    // 2: kith.v1.ListEncountersRequest
-	(*ListEncountersResponse)(nil),   // 3: kith.v1.ListEncountersResponse
-	(*MetPerson)(nil),                // 4: kith.v1.MetPerson
-	(*WaveRequest)(nil),              // 5: kith.v1.WaveRequest
-	(*WaveResponse)(nil),             // 6: kith.v1.WaveResponse
-	(*ForgetEncounterRequest)(nil),   // 7: kith.v1.ForgetEncounterRequest
-	(*ForgetEncounterResponse)(nil),  // 8: kith.v1.ForgetEncounterResponse
-	(*CompareWordsRequest)(nil),      // 9: kith.v1.CompareWordsRequest
-	(*CompareWordsResponse)(nil),     // 10: kith.v1.CompareWordsResponse
-	(*RetractWordsRequest)(nil),      // 11: kith.v1.RetractWordsRequest
-	(*RetractWordsResponse)(nil),     // 12: kith.v1.RetractWordsResponse
-	(*MetRequest)(nil),               // 13: kith.v1.MetRequest
-	(*MetResponse)(nil),              // 14: kith.v1.MetResponse
-	(*RevealRequest)(nil),            // 15: kith.v1.RevealRequest
-	(*RevealResponse)(nil),           // 16: kith.v1.RevealResponse
-	(*UnmeetRequest)(nil),            // 17: kith.v1.UnmeetRequest
-	(*UnmeetResponse)(nil),           // 18: kith.v1.UnmeetResponse
-	(*WillingRequest)(nil),           // 19: kith.v1.WillingRequest
-	(*WillingResponse)(nil),          // 20: kith.v1.WillingResponse
-	(*LeadToMeetingRequest)(nil),     // 21: kith.v1.LeadToMeetingRequest
-	(*LeadToMeetingResponse)(nil),    // 22: kith.v1.LeadToMeetingResponse
-	(*LearnEncounterRequest)(nil),    // 23: kith.v1.LearnEncounterRequest
-	(*LearnEncounterResponse)(nil),   // 24: kith.v1.LearnEncounterResponse
-	(*UnlearnEncounterRequest)(nil),  // 25: kith.v1.UnlearnEncounterRequest
-	(*UnlearnEncounterResponse)(nil), // 26: kith.v1.UnlearnEncounterResponse
-	(*NoticeWaveRequest)(nil),        // 27: kith.v1.NoticeWaveRequest
-	(*NoticeWaveResponse)(nil),       // 28: kith.v1.NoticeWaveResponse
-	(*UnwindMeetingsRequest)(nil),    // 29: kith.v1.UnwindMeetingsRequest
-	(*UnwindMeetingsResponse)(nil),   // 30: kith.v1.UnwindMeetingsResponse
-	(*EncountersChanged)(nil),        // 31: kith.v1.EncountersChanged
-	(*ReportedWords)(nil),            // 32: kith.v1.ReportedWords
-	(*WaitingWord)(nil),              // 33: kith.v1.WaitingWord
-	(*Meeting)(nil),                  // 34: kith.v1.Meeting
-	(*MeetingLead)(nil),              // 35: kith.v1.MeetingLead
-	(*Encounter)(nil),                // 36: kith.v1.Encounter
+	(*ReportMeetingsRequest)(nil),      // 0: kith.v1.ReportMeetingsRequest
+	(*ReportMeetingsResponse)(nil),     // 1: kith.v1.ReportMeetingsResponse
+	(*ListEncountersRequest)(nil),      // 2: kith.v1.ListEncountersRequest
+	(*ListEncountersResponse)(nil),     // 3: kith.v1.ListEncountersResponse
+	(*MetPerson)(nil),                  // 4: kith.v1.MetPerson
+	(*WaveRequest)(nil),                // 5: kith.v1.WaveRequest
+	(*WaveResponse)(nil),               // 6: kith.v1.WaveResponse
+	(*ForgetEncounterRequest)(nil),     // 7: kith.v1.ForgetEncounterRequest
+	(*ForgetEncounterResponse)(nil),    // 8: kith.v1.ForgetEncounterResponse
+	(*CompareWordsRequest)(nil),        // 9: kith.v1.CompareWordsRequest
+	(*CompareWordsResponse)(nil),       // 10: kith.v1.CompareWordsResponse
+	(*RetractWordsRequest)(nil),        // 11: kith.v1.RetractWordsRequest
+	(*RetractWordsResponse)(nil),       // 12: kith.v1.RetractWordsResponse
+	(*MetRequest)(nil),                 // 13: kith.v1.MetRequest
+	(*MetResponse)(nil),                // 14: kith.v1.MetResponse
+	(*RevealRequest)(nil),              // 15: kith.v1.RevealRequest
+	(*RevealResponse)(nil),             // 16: kith.v1.RevealResponse
+	(*DeleteMeetingsRequest)(nil),      // 17: kith.v1.DeleteMeetingsRequest
+	(*DeleteMeetingsResponse)(nil),     // 18: kith.v1.DeleteMeetingsResponse
+	(*MayMeetRequest)(nil),             // 19: kith.v1.MayMeetRequest
+	(*MayMeetResponse)(nil),            // 20: kith.v1.MayMeetResponse
+	(*LinkMeetingRequest)(nil),         // 21: kith.v1.LinkMeetingRequest
+	(*LinkMeetingResponse)(nil),        // 22: kith.v1.LinkMeetingResponse
+	(*AddEncounterRequest)(nil),        // 23: kith.v1.AddEncounterRequest
+	(*AddEncounterResponse)(nil),       // 24: kith.v1.AddEncounterResponse
+	(*RemoveEncounterRequest)(nil),     // 25: kith.v1.RemoveEncounterRequest
+	(*RemoveEncounterResponse)(nil),    // 26: kith.v1.RemoveEncounterResponse
+	(*ReceiveWaveRequest)(nil),         // 27: kith.v1.ReceiveWaveRequest
+	(*ReceiveWaveResponse)(nil),        // 28: kith.v1.ReceiveWaveResponse
+	(*DeleteMeetingsPageRequest)(nil),  // 29: kith.v1.DeleteMeetingsPageRequest
+	(*DeleteMeetingsPageResponse)(nil), // 30: kith.v1.DeleteMeetingsPageResponse
+	(*EncountersChanged)(nil),          // 31: kith.v1.EncountersChanged
+	(*ReportedWords)(nil),              // 32: kith.v1.ReportedWords
+	(*WaitingWord)(nil),                // 33: kith.v1.WaitingWord
+	(*Meeting)(nil),                    // 34: kith.v1.Meeting
+	(*MeetingLink)(nil),                // 35: kith.v1.MeetingLink
+	(*Encounter)(nil),                  // 36: kith.v1.Encounter
 }
 var file_actors_feature_encounters_encounters_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListEncountersResponse.people:type_name -> kith.v1.MetPerson
@@ -1925,13 +1926,13 @@ var file_actors_feature_encounters_encounters_proto_depIdxs = []int32{
 	11, // 6: kith.v1.Encounters.Retract:input_type -> kith.v1.RetractWordsRequest
 	13, // 7: kith.v1.Encounters.Met:input_type -> kith.v1.MetRequest
 	15, // 8: kith.v1.Encounters.Reveal:input_type -> kith.v1.RevealRequest
-	17, // 9: kith.v1.Encounters.Unmeet:input_type -> kith.v1.UnmeetRequest
-	19, // 10: kith.v1.Encounters.Willing:input_type -> kith.v1.WillingRequest
-	21, // 11: kith.v1.Encounters.Lead:input_type -> kith.v1.LeadToMeetingRequest
-	23, // 12: kith.v1.Encounters.Learn:input_type -> kith.v1.LearnEncounterRequest
-	25, // 13: kith.v1.Encounters.Unlearn:input_type -> kith.v1.UnlearnEncounterRequest
-	27, // 14: kith.v1.Encounters.Notice:input_type -> kith.v1.NoticeWaveRequest
-	29, // 15: kith.v1.Encounters.Unwind:input_type -> kith.v1.UnwindMeetingsRequest
+	17, // 9: kith.v1.Encounters.DeleteMeetings:input_type -> kith.v1.DeleteMeetingsRequest
+	19, // 10: kith.v1.Encounters.MayMeet:input_type -> kith.v1.MayMeetRequest
+	21, // 11: kith.v1.Encounters.LinkMeeting:input_type -> kith.v1.LinkMeetingRequest
+	23, // 12: kith.v1.Encounters.Add:input_type -> kith.v1.AddEncounterRequest
+	25, // 13: kith.v1.Encounters.Remove:input_type -> kith.v1.RemoveEncounterRequest
+	27, // 14: kith.v1.Encounters.ReceiveWave:input_type -> kith.v1.ReceiveWaveRequest
+	29, // 15: kith.v1.Encounters.DeletePage:input_type -> kith.v1.DeleteMeetingsPageRequest
 	1,  // 16: kith.v1.Encounters.Report:output_type -> kith.v1.ReportMeetingsResponse
 	3,  // 17: kith.v1.Encounters.List:output_type -> kith.v1.ListEncountersResponse
 	6,  // 18: kith.v1.Encounters.Wave:output_type -> kith.v1.WaveResponse
@@ -1940,13 +1941,13 @@ var file_actors_feature_encounters_encounters_proto_depIdxs = []int32{
 	12, // 21: kith.v1.Encounters.Retract:output_type -> kith.v1.RetractWordsResponse
 	14, // 22: kith.v1.Encounters.Met:output_type -> kith.v1.MetResponse
 	16, // 23: kith.v1.Encounters.Reveal:output_type -> kith.v1.RevealResponse
-	18, // 24: kith.v1.Encounters.Unmeet:output_type -> kith.v1.UnmeetResponse
-	20, // 25: kith.v1.Encounters.Willing:output_type -> kith.v1.WillingResponse
-	22, // 26: kith.v1.Encounters.Lead:output_type -> kith.v1.LeadToMeetingResponse
-	24, // 27: kith.v1.Encounters.Learn:output_type -> kith.v1.LearnEncounterResponse
-	26, // 28: kith.v1.Encounters.Unlearn:output_type -> kith.v1.UnlearnEncounterResponse
-	28, // 29: kith.v1.Encounters.Notice:output_type -> kith.v1.NoticeWaveResponse
-	30, // 30: kith.v1.Encounters.Unwind:output_type -> kith.v1.UnwindMeetingsResponse
+	18, // 24: kith.v1.Encounters.DeleteMeetings:output_type -> kith.v1.DeleteMeetingsResponse
+	20, // 25: kith.v1.Encounters.MayMeet:output_type -> kith.v1.MayMeetResponse
+	22, // 26: kith.v1.Encounters.LinkMeeting:output_type -> kith.v1.LinkMeetingResponse
+	24, // 27: kith.v1.Encounters.Add:output_type -> kith.v1.AddEncounterResponse
+	26, // 28: kith.v1.Encounters.Remove:output_type -> kith.v1.RemoveEncounterResponse
+	28, // 29: kith.v1.Encounters.ReceiveWave:output_type -> kith.v1.ReceiveWaveResponse
+	30, // 30: kith.v1.Encounters.DeletePage:output_type -> kith.v1.DeleteMeetingsPageResponse
 	16, // [16:31] is the sub-list for method output_type
 	1,  // [1:16] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name

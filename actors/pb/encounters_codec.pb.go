@@ -147,132 +147,140 @@ func (m *RevealResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *RevealResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *RevealResponse) CloneVT() *RevealResponse   { return ProtoClone(m).(*RevealResponse) }
 
-func (m *UnmeetRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *UnmeetRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *UnmeetRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *UnmeetRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *UnmeetRequest) CloneVT() *UnmeetRequest                      { return ProtoClone(m).(*UnmeetRequest) }
-
-func (m *UnmeetResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnmeetResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnmeetResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeleteMeetingsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteMeetingsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteMeetingsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnmeetResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnmeetResponse) CloneVT() *UnmeetResponse   { return ProtoClone(m).(*UnmeetResponse) }
-
-func (m *WillingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *WillingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WillingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *WillingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WillingRequest) CloneVT() *WillingRequest   { return ProtoClone(m).(*WillingRequest) }
-
-func (m *WillingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *WillingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WillingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *WillingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WillingResponse) CloneVT() *WillingResponse  { return ProtoClone(m).(*WillingResponse) }
-
-func (m *LeadToMeetingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LeadToMeetingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeadToMeetingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *LeadToMeetingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LeadToMeetingRequest) CloneVT() *LeadToMeetingRequest {
-	return ProtoClone(m).(*LeadToMeetingRequest)
+func (m *DeleteMeetingsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteMeetingsRequest) CloneVT() *DeleteMeetingsRequest {
+	return ProtoClone(m).(*DeleteMeetingsRequest)
 }
 
-func (m *LeadToMeetingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LeadToMeetingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeadToMeetingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DeleteMeetingsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteMeetingsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteMeetingsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LeadToMeetingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LeadToMeetingResponse) CloneVT() *LeadToMeetingResponse {
-	return ProtoClone(m).(*LeadToMeetingResponse)
+func (m *DeleteMeetingsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteMeetingsResponse) CloneVT() *DeleteMeetingsResponse {
+	return ProtoClone(m).(*DeleteMeetingsResponse)
 }
 
-func (m *LearnEncounterRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LearnEncounterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LearnEncounterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayMeetRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MayMeetRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayMeetRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LearnEncounterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LearnEncounterRequest) CloneVT() *LearnEncounterRequest {
-	return ProtoClone(m).(*LearnEncounterRequest)
+func (m *MayMeetRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayMeetRequest) CloneVT() *MayMeetRequest   { return ProtoClone(m).(*MayMeetRequest) }
+
+func (m *MayMeetResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MayMeetResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayMeetResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MayMeetResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayMeetResponse) CloneVT() *MayMeetResponse  { return ProtoClone(m).(*MayMeetResponse) }
+
+func (m *LinkMeetingRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LinkMeetingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LinkMeetingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LinkMeetingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LinkMeetingRequest) CloneVT() *LinkMeetingRequest {
+	return ProtoClone(m).(*LinkMeetingRequest)
 }
 
-func (m *LearnEncounterResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LearnEncounterResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LearnEncounterResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LinkMeetingResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LinkMeetingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LinkMeetingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LearnEncounterResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LearnEncounterResponse) CloneVT() *LearnEncounterResponse {
-	return ProtoClone(m).(*LearnEncounterResponse)
+func (m *LinkMeetingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LinkMeetingResponse) CloneVT() *LinkMeetingResponse {
+	return ProtoClone(m).(*LinkMeetingResponse)
 }
 
-func (m *UnlearnEncounterRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UnlearnEncounterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnlearnEncounterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AddEncounterRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AddEncounterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddEncounterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnlearnEncounterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnlearnEncounterRequest) CloneVT() *UnlearnEncounterRequest {
-	return ProtoClone(m).(*UnlearnEncounterRequest)
+func (m *AddEncounterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddEncounterRequest) CloneVT() *AddEncounterRequest {
+	return ProtoClone(m).(*AddEncounterRequest)
 }
 
-func (m *UnlearnEncounterResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnlearnEncounterResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnlearnEncounterResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AddEncounterResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AddEncounterResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AddEncounterResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnlearnEncounterResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnlearnEncounterResponse) CloneVT() *UnlearnEncounterResponse {
-	return ProtoClone(m).(*UnlearnEncounterResponse)
+func (m *AddEncounterResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AddEncounterResponse) CloneVT() *AddEncounterResponse {
+	return ProtoClone(m).(*AddEncounterResponse)
 }
 
-func (m *NoticeWaveRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *NoticeWaveRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoticeWaveRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveEncounterRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveEncounterRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveEncounterRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *NoticeWaveRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *NoticeWaveRequest) CloneVT() *NoticeWaveRequest { return ProtoClone(m).(*NoticeWaveRequest) }
-
-func (m *NoticeWaveResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *NoticeWaveResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *NoticeWaveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *NoticeWaveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *NoticeWaveResponse) CloneVT() *NoticeWaveResponse {
-	return ProtoClone(m).(*NoticeWaveResponse)
+func (m *RemoveEncounterRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveEncounterRequest) CloneVT() *RemoveEncounterRequest {
+	return ProtoClone(m).(*RemoveEncounterRequest)
 }
 
-func (m *UnwindMeetingsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UnwindMeetingsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnwindMeetingsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveEncounterResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveEncounterResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveEncounterResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnwindMeetingsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnwindMeetingsRequest) CloneVT() *UnwindMeetingsRequest {
-	return ProtoClone(m).(*UnwindMeetingsRequest)
+func (m *RemoveEncounterResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveEncounterResponse) CloneVT() *RemoveEncounterResponse {
+	return ProtoClone(m).(*RemoveEncounterResponse)
 }
 
-func (m *UnwindMeetingsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnwindMeetingsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnwindMeetingsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReceiveWaveRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReceiveWaveRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReceiveWaveRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnwindMeetingsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnwindMeetingsResponse) CloneVT() *UnwindMeetingsResponse {
-	return ProtoClone(m).(*UnwindMeetingsResponse)
+func (m *ReceiveWaveRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReceiveWaveRequest) CloneVT() *ReceiveWaveRequest {
+	return ProtoClone(m).(*ReceiveWaveRequest)
+}
+
+func (m *ReceiveWaveResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReceiveWaveResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReceiveWaveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReceiveWaveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReceiveWaveResponse) CloneVT() *ReceiveWaveResponse {
+	return ProtoClone(m).(*ReceiveWaveResponse)
+}
+
+func (m *DeleteMeetingsPageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteMeetingsPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteMeetingsPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DeleteMeetingsPageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteMeetingsPageRequest) CloneVT() *DeleteMeetingsPageRequest {
+	return ProtoClone(m).(*DeleteMeetingsPageRequest)
+}
+
+func (m *DeleteMeetingsPageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DeleteMeetingsPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DeleteMeetingsPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DeleteMeetingsPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DeleteMeetingsPageResponse) CloneVT() *DeleteMeetingsPageResponse {
+	return ProtoClone(m).(*DeleteMeetingsPageResponse)
 }
 
 func (m *EncountersChanged) SizeVT() int                { return ProtoSize(m) }
@@ -301,11 +309,11 @@ func (m *Meeting) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMa
 func (m *Meeting) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Meeting) CloneVT() *Meeting                            { return ProtoClone(m).(*Meeting) }
 
-func (m *MeetingLead) SizeVT() int                                  { return ProtoSize(m) }
-func (m *MeetingLead) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *MeetingLead) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *MeetingLead) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *MeetingLead) CloneVT() *MeetingLead                        { return ProtoClone(m).(*MeetingLead) }
+func (m *MeetingLink) SizeVT() int                                  { return ProtoSize(m) }
+func (m *MeetingLink) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *MeetingLink) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *MeetingLink) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *MeetingLink) CloneVT() *MeetingLink                        { return ProtoClone(m).(*MeetingLink) }
 
 func (m *Encounter) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Encounter) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

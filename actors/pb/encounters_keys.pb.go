@@ -74,21 +74,21 @@ func MeetingByUser(user uint64) Prefix[MeetingKey] {
 	return Prefix[MeetingKey](Key(nil).U64(user))
 }
 
-// MeetingLeadKey is the key of a row of MeetingLead.
-type MeetingLeadKey struct {
+// MeetingLinkKey is the key of a row of MeetingLink.
+type MeetingLinkKey struct {
 	Entity Entity
 }
 
 // Row says which rows have such keys.
-func (MeetingLeadKey) Row() *MeetingLead { return nil }
+func (MeetingLinkKey) Row() *MeetingLink { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k MeetingLeadKey) AppendTo(b Key) Key {
+func (k MeetingLinkKey) AppendTo(b Key) Key {
 	return b.Entity(k.Entity)
 }
 
 // TakeFrom splits off a leading key.
-func (MeetingLeadKey) TakeFrom(b Key) (k MeetingLeadKey, rest Key) {
+func (MeetingLinkKey) TakeFrom(b Key) (k MeetingLinkKey, rest Key) {
 	k.Entity, b = b.TakeEntity()
 	return k, b
 }

@@ -109,26 +109,26 @@ func (x *ExportResponse) GetTimes() *ExportTimes {
 	return nil
 }
 
-type ExportedRequest struct {
+type GetExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExportedRequest) Reset() {
-	*x = ExportedRequest{}
+func (x *GetExportRequest) Reset() {
+	*x = GetExportRequest{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExportedRequest) String() string {
+func (x *GetExportRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExportedRequest) ProtoMessage() {}
+func (*GetExportRequest) ProtoMessage() {}
 
-func (x *ExportedRequest) ProtoReflect() protoreflect.Message {
+func (x *GetExportRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -140,35 +140,35 @@ func (x *ExportedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExportedRequest.ProtoReflect.Descriptor instead.
-func (*ExportedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetExportRequest.ProtoReflect.Descriptor instead.
+func (*GetExportRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{2}
 }
 
-type ExportedResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Times   *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`                     // Absent: there is no copy to wait for or to download.
-	AgainAt int64                  `protobuf:"varint,2,opt,name=again_at,json=againAt,proto3" json:"again_at,omitempty"` // When the caller can ask for the next copy, in Unix milliseconds; 0: now.
+type GetExportResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Times         *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`                                         // Absent: there is no copy to wait for or to download.
+	NextAllowedAt int64                  `protobuf:"varint,2,opt,name=next_allowed_at,json=nextAllowedAt,proto3" json:"next_allowed_at,omitempty"` // When the caller can ask for the next copy, in Unix milliseconds; 0: now.
 	// When the operator of the server last took a copy, in Unix milliseconds; 0: not lately.
 	OperatorAt    int64 `protobuf:"varint,3,opt,name=operator_at,json=operatorAt,proto3" json:"operator_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExportedResponse) Reset() {
-	*x = ExportedResponse{}
+func (x *GetExportResponse) Reset() {
+	*x = GetExportResponse{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExportedResponse) String() string {
+func (x *GetExportResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExportedResponse) ProtoMessage() {}
+func (*GetExportResponse) ProtoMessage() {}
 
-func (x *ExportedResponse) ProtoReflect() protoreflect.Message {
+func (x *GetExportResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -180,26 +180,26 @@ func (x *ExportedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExportedResponse.ProtoReflect.Descriptor instead.
-func (*ExportedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetExportResponse.ProtoReflect.Descriptor instead.
+func (*GetExportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *ExportedResponse) GetTimes() *ExportTimes {
+func (x *GetExportResponse) GetTimes() *ExportTimes {
 	if x != nil {
 		return x.Times
 	}
 	return nil
 }
 
-func (x *ExportedResponse) GetAgainAt() int64 {
+func (x *GetExportResponse) GetNextAllowedAt() int64 {
 	if x != nil {
-		return x.AgainAt
+		return x.NextAllowedAt
 	}
 	return 0
 }
 
-func (x *ExportedResponse) GetOperatorAt() int64 {
+func (x *GetExportResponse) GetOperatorAt() int64 {
 	if x != nil {
 		return x.OperatorAt
 	}
@@ -347,8 +347,8 @@ func (*StopExportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{6}
 }
 
-// TakeExportRequest is made for a person, or by the operator of the server, who need not wait.
-type TakeExportRequest struct {
+// DownloadExportRequest is made for a person, or by the operator of the server, who need not wait.
+type DownloadExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Operator      bool                   `protobuf:"varint,1,opt,name=operator,proto3" json:"operator,omitempty"`
 	Silent        bool                   `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"` // Only for the operator: a law forbids to tell the person.
@@ -356,20 +356,20 @@ type TakeExportRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeExportRequest) Reset() {
-	*x = TakeExportRequest{}
+func (x *DownloadExportRequest) Reset() {
+	*x = DownloadExportRequest{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeExportRequest) String() string {
+func (x *DownloadExportRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeExportRequest) ProtoMessage() {}
+func (*DownloadExportRequest) ProtoMessage() {}
 
-func (x *TakeExportRequest) ProtoReflect() protoreflect.Message {
+func (x *DownloadExportRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -381,45 +381,45 @@ func (x *TakeExportRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeExportRequest.ProtoReflect.Descriptor instead.
-func (*TakeExportRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DownloadExportRequest.ProtoReflect.Descriptor instead.
+func (*DownloadExportRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *TakeExportRequest) GetOperator() bool {
+func (x *DownloadExportRequest) GetOperator() bool {
 	if x != nil {
 		return x.Operator
 	}
 	return false
 }
 
-func (x *TakeExportRequest) GetSilent() bool {
+func (x *DownloadExportRequest) GetSilent() bool {
 	if x != nil {
 		return x.Silent
 	}
 	return false
 }
 
-type TakeExportResponse struct {
+type DownloadExportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeExportResponse) Reset() {
-	*x = TakeExportResponse{}
+func (x *DownloadExportResponse) Reset() {
+	*x = DownloadExportResponse{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeExportResponse) String() string {
+func (x *DownloadExportResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeExportResponse) ProtoMessage() {}
+func (*DownloadExportResponse) ProtoMessage() {}
 
-func (x *TakeExportResponse) ProtoReflect() protoreflect.Message {
+func (x *DownloadExportResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -431,34 +431,34 @@ func (x *TakeExportResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeExportResponse.ProtoReflect.Descriptor instead.
-func (*TakeExportResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DownloadExportResponse.ProtoReflect.Descriptor instead.
+func (*DownloadExportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{8}
 }
 
-// ExportAsked says that one of the user's devices has asked for a copy of their data. Show it on all
+// ExportRequested says that one of the user's devices has asked for a copy of their data. Show it on all
 // others, with a way to call StopExport and to sign out that device.
-type ExportAsked struct {
+type ExportRequested struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Times         *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExportAsked) Reset() {
-	*x = ExportAsked{}
+func (x *ExportRequested) Reset() {
+	*x = ExportRequested{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExportAsked) String() string {
+func (x *ExportRequested) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExportAsked) ProtoMessage() {}
+func (*ExportRequested) ProtoMessage() {}
 
-func (x *ExportAsked) ProtoReflect() protoreflect.Message {
+func (x *ExportRequested) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -470,12 +470,12 @@ func (x *ExportAsked) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExportAsked.ProtoReflect.Descriptor instead.
-func (*ExportAsked) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExportRequested.ProtoReflect.Descriptor instead.
+func (*ExportRequested) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *ExportAsked) GetTimes() *ExportTimes {
+func (x *ExportRequested) GetTimes() *ExportTimes {
 	if x != nil {
 		return x.Times
 	}
@@ -527,28 +527,28 @@ func (x *ExportStopped) GetDeviceId() string {
 	return ""
 }
 
-// ExportTaken says that somebody downloads a copy.
-type ExportTaken struct {
+// ExportDownloaded says that somebody downloads a copy.
+type ExportDownloaded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty: the operator of the server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExportTaken) Reset() {
-	*x = ExportTaken{}
+func (x *ExportDownloaded) Reset() {
+	*x = ExportDownloaded{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExportTaken) String() string {
+func (x *ExportDownloaded) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExportTaken) ProtoMessage() {}
+func (*ExportDownloaded) ProtoMessage() {}
 
-func (x *ExportTaken) ProtoReflect() protoreflect.Message {
+func (x *ExportDownloaded) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -560,20 +560,20 @@ func (x *ExportTaken) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExportTaken.ProtoReflect.Descriptor instead.
-func (*ExportTaken) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExportDownloaded.ProtoReflect.Descriptor instead.
+func (*ExportDownloaded) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *ExportTaken) GetDeviceId() string {
+func (x *ExportDownloaded) GetDeviceId() string {
 	if x != nil {
 		return x.DeviceId
 	}
 	return ""
 }
 
-// An AskedExport is the last copy that the user has asked for.
-type AskedExport struct {
+// A RequestedExport is the last copy that the user has asked for.
+type RequestedExport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AskedAt       int64                  `protobuf:"varint,1,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // Unix milliseconds.
 	From          int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                      // When it can be downloaded, in Unix milliseconds.
@@ -584,20 +584,20 @@ type AskedExport struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AskedExport) Reset() {
-	*x = AskedExport{}
+func (x *RequestedExport) Reset() {
+	*x = RequestedExport{}
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AskedExport) String() string {
+func (x *RequestedExport) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AskedExport) ProtoMessage() {}
+func (*RequestedExport) ProtoMessage() {}
 
-func (x *AskedExport) ProtoReflect() protoreflect.Message {
+func (x *RequestedExport) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_accounts_export_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -609,40 +609,40 @@ func (x *AskedExport) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AskedExport.ProtoReflect.Descriptor instead.
-func (*AskedExport) Descriptor() ([]byte, []int) {
+// Deprecated: Use RequestedExport.ProtoReflect.Descriptor instead.
+func (*RequestedExport) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *AskedExport) GetAskedAt() int64 {
+func (x *RequestedExport) GetAskedAt() int64 {
 	if x != nil {
 		return x.AskedAt
 	}
 	return 0
 }
 
-func (x *AskedExport) GetFrom() int64 {
+func (x *RequestedExport) GetFrom() int64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *AskedExport) GetUntil() int64 {
+func (x *RequestedExport) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *AskedExport) GetDeviceId() string {
+func (x *RequestedExport) GetDeviceId() string {
 	if x != nil {
 		return x.DeviceId
 	}
 	return ""
 }
 
-func (x *AskedExport) GetStopped() bool {
+func (x *RequestedExport) GetStopped() bool {
 	if x != nil {
 		return x.Stopped
 	}
@@ -704,11 +704,11 @@ const file_actors_feature_accounts_export_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"<\n" +
 	"\x0eExportResponse\x12*\n" +
-	"\x05times\x18\x01 \x01(\v2\x14.kith.v1.ExportTimesR\x05times\"\x11\n" +
-	"\x0fExportedRequest\"z\n" +
-	"\x10ExportedResponse\x12*\n" +
-	"\x05times\x18\x01 \x01(\v2\x14.kith.v1.ExportTimesR\x05times\x12\x19\n" +
-	"\bagain_at\x18\x02 \x01(\x03R\aagainAt\x12\x1f\n" +
+	"\x05times\x18\x01 \x01(\v2\x14.kith.v1.ExportTimesR\x05times\"\x12\n" +
+	"\x10GetExportRequest\"\x88\x01\n" +
+	"\x11GetExportResponse\x12*\n" +
+	"\x05times\x18\x01 \x01(\v2\x14.kith.v1.ExportTimesR\x05times\x12&\n" +
+	"\x0fnext_allowed_at\x18\x02 \x01(\x03R\rnextAllowedAt\x12\x1f\n" +
 	"\voperator_at\x18\x03 \x01(\x03R\n" +
 	"operatorAt\"T\n" +
 	"\vExportTimes\x12\x12\n" +
@@ -718,18 +718,18 @@ const file_actors_feature_accounts_export_proto_rawDesc = "" +
 	"\x11StopExportRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x14\n" +
-	"\x12StopExportResponse\"G\n" +
-	"\x11TakeExportRequest\x12\x1a\n" +
+	"\x12StopExportResponse\"K\n" +
+	"\x15DownloadExportRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\bR\boperator\x12\x16\n" +
-	"\x06silent\x18\x02 \x01(\bR\x06silent\"\x14\n" +
-	"\x12TakeExportResponse\"F\n" +
-	"\vExportAsked\x12*\n" +
+	"\x06silent\x18\x02 \x01(\bR\x06silent\"\x18\n" +
+	"\x16DownloadExportResponse\"J\n" +
+	"\x0fExportRequested\x12*\n" +
 	"\x05times\x18\x01 \x01(\v2\x14.kith.v1.ExportTimesR\x05times:\v\x92\xb5\x18\a\b\xc0\x03\x10\x02\x18\x01\"9\n" +
 	"\rExportStopped\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc1\x03\x10\x02\x18\x01\"7\n" +
-	"\vExportTaken\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc2\x03\x10\x02\x18\x01\"\xee\x01\n" +
-	"\vAskedExport\x12\x19\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc1\x03\x10\x02\x18\x01\"<\n" +
+	"\x10ExportDownloaded\x12\x1b\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc2\x03\x10\x02\x18\x01\"\xf2\x01\n" +
+	"\x0fRequestedExport\x12\x19\n" +
 	"\basked_at\x18\x01 \x01(\x03R\aaskedAt\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1b\n" +
@@ -752,25 +752,25 @@ func file_actors_feature_accounts_export_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_accounts_export_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_actors_feature_accounts_export_proto_goTypes = []any{
-	(*ExportRequest)(nil),      // 0: kith.v1.ExportRequest
-	(*ExportResponse)(nil),     // 1: kith.v1.ExportResponse
-	(*ExportedRequest)(nil),    // 2: kith.v1.ExportedRequest
-	(*ExportedResponse)(nil),   // 3: kith.v1.ExportedResponse
-	(*ExportTimes)(nil),        // 4: kith.v1.ExportTimes
-	(*StopExportRequest)(nil),  // 5: kith.v1.StopExportRequest
-	(*StopExportResponse)(nil), // 6: kith.v1.StopExportResponse
-	(*TakeExportRequest)(nil),  // 7: kith.v1.TakeExportRequest
-	(*TakeExportResponse)(nil), // 8: kith.v1.TakeExportResponse
-	(*ExportAsked)(nil),        // 9: kith.v1.ExportAsked
-	(*ExportStopped)(nil),      // 10: kith.v1.ExportStopped
-	(*ExportTaken)(nil),        // 11: kith.v1.ExportTaken
-	(*AskedExport)(nil),        // 12: kith.v1.AskedExport
-	(*OperatorExport)(nil),     // 13: kith.v1.OperatorExport
+	(*ExportRequest)(nil),          // 0: kith.v1.ExportRequest
+	(*ExportResponse)(nil),         // 1: kith.v1.ExportResponse
+	(*GetExportRequest)(nil),       // 2: kith.v1.GetExportRequest
+	(*GetExportResponse)(nil),      // 3: kith.v1.GetExportResponse
+	(*ExportTimes)(nil),            // 4: kith.v1.ExportTimes
+	(*StopExportRequest)(nil),      // 5: kith.v1.StopExportRequest
+	(*StopExportResponse)(nil),     // 6: kith.v1.StopExportResponse
+	(*DownloadExportRequest)(nil),  // 7: kith.v1.DownloadExportRequest
+	(*DownloadExportResponse)(nil), // 8: kith.v1.DownloadExportResponse
+	(*ExportRequested)(nil),        // 9: kith.v1.ExportRequested
+	(*ExportStopped)(nil),          // 10: kith.v1.ExportStopped
+	(*ExportDownloaded)(nil),       // 11: kith.v1.ExportDownloaded
+	(*RequestedExport)(nil),        // 12: kith.v1.RequestedExport
+	(*OperatorExport)(nil),         // 13: kith.v1.OperatorExport
 }
 var file_actors_feature_accounts_export_proto_depIdxs = []int32{
 	4, // 0: kith.v1.ExportResponse.times:type_name -> kith.v1.ExportTimes
-	4, // 1: kith.v1.ExportedResponse.times:type_name -> kith.v1.ExportTimes
-	4, // 2: kith.v1.ExportAsked.times:type_name -> kith.v1.ExportTimes
+	4, // 1: kith.v1.GetExportResponse.times:type_name -> kith.v1.ExportTimes
+	4, // 2: kith.v1.ExportRequested.times:type_name -> kith.v1.ExportTimes
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name

@@ -17,21 +17,21 @@ func (m *ExportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ExportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ExportResponse) CloneVT() *ExportResponse   { return ProtoClone(m).(*ExportResponse) }
 
-func (m *ExportedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ExportedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExportedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetExportRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetExportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetExportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ExportedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExportedRequest) CloneVT() *ExportedRequest  { return ProtoClone(m).(*ExportedRequest) }
+func (m *GetExportRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetExportRequest) CloneVT() *GetExportRequest { return ProtoClone(m).(*GetExportRequest) }
 
-func (m *ExportedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ExportedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExportedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetExportResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetExportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetExportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ExportedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExportedResponse) CloneVT() *ExportedResponse { return ProtoClone(m).(*ExportedResponse) }
+func (m *GetExportResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *GetExportResponse) CloneVT() *GetExportResponse { return ProtoClone(m).(*GetExportResponse) }
 
 func (m *ExportTimes) SizeVT() int                                  { return ProtoSize(m) }
 func (m *ExportTimes) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -57,29 +57,33 @@ func (m *StopExportResponse) CloneVT() *StopExportResponse {
 	return ProtoClone(m).(*StopExportResponse)
 }
 
-func (m *TakeExportRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TakeExportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TakeExportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DownloadExportRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *DownloadExportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DownloadExportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TakeExportRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *TakeExportRequest) CloneVT() *TakeExportRequest { return ProtoClone(m).(*TakeExportRequest) }
+func (m *DownloadExportRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DownloadExportRequest) CloneVT() *DownloadExportRequest {
+	return ProtoClone(m).(*DownloadExportRequest)
+}
 
-func (m *TakeExportResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TakeExportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TakeExportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *DownloadExportResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *DownloadExportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DownloadExportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TakeExportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TakeExportResponse) CloneVT() *TakeExportResponse {
-	return ProtoClone(m).(*TakeExportResponse)
+func (m *DownloadExportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DownloadExportResponse) CloneVT() *DownloadExportResponse {
+	return ProtoClone(m).(*DownloadExportResponse)
 }
 
-func (m *ExportAsked) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ExportAsked) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ExportAsked) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ExportAsked) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ExportAsked) CloneVT() *ExportAsked                        { return ProtoClone(m).(*ExportAsked) }
+func (m *ExportRequested) SizeVT() int                { return ProtoSize(m) }
+func (m *ExportRequested) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExportRequested) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExportRequested) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExportRequested) CloneVT() *ExportRequested  { return ProtoClone(m).(*ExportRequested) }
 
 func (m *ExportStopped) SizeVT() int                                  { return ProtoSize(m) }
 func (m *ExportStopped) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -87,17 +91,21 @@ func (m *ExportStopped) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *ExportStopped) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *ExportStopped) CloneVT() *ExportStopped                      { return ProtoClone(m).(*ExportStopped) }
 
-func (m *ExportTaken) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ExportTaken) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ExportTaken) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ExportTaken) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ExportTaken) CloneVT() *ExportTaken                        { return ProtoClone(m).(*ExportTaken) }
+func (m *ExportDownloaded) SizeVT() int                { return ProtoSize(m) }
+func (m *ExportDownloaded) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExportDownloaded) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExportDownloaded) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExportDownloaded) CloneVT() *ExportDownloaded { return ProtoClone(m).(*ExportDownloaded) }
 
-func (m *AskedExport) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AskedExport) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AskedExport) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AskedExport) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AskedExport) CloneVT() *AskedExport                        { return ProtoClone(m).(*AskedExport) }
+func (m *RequestedExport) SizeVT() int                { return ProtoSize(m) }
+func (m *RequestedExport) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RequestedExport) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RequestedExport) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RequestedExport) CloneVT() *RequestedExport  { return ProtoClone(m).(*RequestedExport) }
 
 func (m *OperatorExport) SizeVT() int                { return ProtoSize(m) }
 func (m *OperatorExport) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

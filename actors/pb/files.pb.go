@@ -21,55 +21,55 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type FileFacts_Kind int32
+type FileMetadata_Kind int32
 
 const (
-	FileFacts_DOCUMENT FileFacts_Kind = 0
-	FileFacts_PICTURE  FileFacts_Kind = 1
-	FileFacts_SOUND    FileFacts_Kind = 2
-	FileFacts_FILM     FileFacts_Kind = 3
+	FileMetadata_DOCUMENT FileMetadata_Kind = 0
+	FileMetadata_IMAGE    FileMetadata_Kind = 1
+	FileMetadata_AUDIO    FileMetadata_Kind = 2
+	FileMetadata_VIDEO    FileMetadata_Kind = 3
 )
 
-// Enum value maps for FileFacts_Kind.
+// Enum value maps for FileMetadata_Kind.
 var (
-	FileFacts_Kind_name = map[int32]string{
+	FileMetadata_Kind_name = map[int32]string{
 		0: "DOCUMENT",
-		1: "PICTURE",
-		2: "SOUND",
-		3: "FILM",
+		1: "IMAGE",
+		2: "AUDIO",
+		3: "VIDEO",
 	}
-	FileFacts_Kind_value = map[string]int32{
+	FileMetadata_Kind_value = map[string]int32{
 		"DOCUMENT": 0,
-		"PICTURE":  1,
-		"SOUND":    2,
-		"FILM":     3,
+		"IMAGE":    1,
+		"AUDIO":    2,
+		"VIDEO":    3,
 	}
 )
 
-func (x FileFacts_Kind) Enum() *FileFacts_Kind {
-	p := new(FileFacts_Kind)
+func (x FileMetadata_Kind) Enum() *FileMetadata_Kind {
+	p := new(FileMetadata_Kind)
 	*p = x
 	return p
 }
 
-func (x FileFacts_Kind) String() string {
+func (x FileMetadata_Kind) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (FileFacts_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (FileMetadata_Kind) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_files_files_proto_enumTypes[0].Descriptor()
 }
 
-func (FileFacts_Kind) Type() protoreflect.EnumType {
+func (FileMetadata_Kind) Type() protoreflect.EnumType {
 	return &file_actors_feature_files_files_proto_enumTypes[0]
 }
 
-func (x FileFacts_Kind) Number() protoreflect.EnumNumber {
+func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use FileFacts_Kind.Descriptor instead.
-func (FileFacts_Kind) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use FileMetadata_Kind.Descriptor instead.
+func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63, 0}
 }
 
@@ -391,7 +391,7 @@ type FileItem struct {
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	State         OwnFile_State          `protobuf:"varint,4,opt,name=state,proto3,enum=kith.v1.OwnFile_State" json:"state,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Kind          FileFacts_Kind         `protobuf:"varint,6,opt,name=kind,proto3,enum=kith.v1.FileFacts_Kind" json:"kind,omitempty"`
+	Kind          FileMetadata_Kind      `protobuf:"varint,6,opt,name=kind,proto3,enum=kith.v1.FileMetadata_Kind" json:"kind,omitempty"`
 	Mime          string                 `protobuf:"bytes,7,opt,name=mime,proto3" json:"mime,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -462,11 +462,11 @@ func (x *FileItem) GetBytes() uint64 {
 	return 0
 }
 
-func (x *FileItem) GetKind() FileFacts_Kind {
+func (x *FileItem) GetKind() FileMetadata_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return FileFacts_DOCUMENT
+	return FileMetadata_DOCUMENT
 }
 
 func (x *FileItem) GetMime() string {
@@ -1230,7 +1230,7 @@ func (*FileProgressResponse) Descriptor() ([]byte, []int) {
 type FinishFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	Facts         *FileFacts             `protobuf:"bytes,2,opt,name=facts,proto3" json:"facts,omitempty"`
+	Metadata      *FileMetadata          `protobuf:"bytes,2,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	Hash          []byte                 `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"` // SHA-256 of the whole object.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1273,9 +1273,9 @@ func (x *FinishFileRequest) GetRef() string {
 	return ""
 }
 
-func (x *FinishFileRequest) GetFacts() *FileFacts {
+func (x *FinishFileRequest) GetMetadata() *FileMetadata {
 	if x != nil {
-		return x.Facts
+		return x.Metadata
 	}
 	return nil
 }
@@ -1419,7 +1419,7 @@ func (x *UnscannedResponse) GetFile() *FileItem {
 	return nil
 }
 
-type JudgeFileRequest struct {
+type RecordScanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Refused       bool                   `protobuf:"varint,2,opt,name=refused,proto3" json:"refused,omitempty"`
@@ -1428,20 +1428,20 @@ type JudgeFileRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *JudgeFileRequest) Reset() {
-	*x = JudgeFileRequest{}
+func (x *RecordScanRequest) Reset() {
+	*x = RecordScanRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *JudgeFileRequest) String() string {
+func (x *RecordScanRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*JudgeFileRequest) ProtoMessage() {}
+func (*RecordScanRequest) ProtoMessage() {}
 
-func (x *JudgeFileRequest) ProtoReflect() protoreflect.Message {
+func (x *RecordScanRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1453,52 +1453,52 @@ func (x *JudgeFileRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use JudgeFileRequest.ProtoReflect.Descriptor instead.
-func (*JudgeFileRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordScanRequest.ProtoReflect.Descriptor instead.
+func (*RecordScanRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *JudgeFileRequest) GetRef() string {
+func (x *RecordScanRequest) GetRef() string {
 	if x != nil {
 		return x.Ref
 	}
 	return ""
 }
 
-func (x *JudgeFileRequest) GetRefused() bool {
+func (x *RecordScanRequest) GetRefused() bool {
 	if x != nil {
 		return x.Refused
 	}
 	return false
 }
 
-func (x *JudgeFileRequest) GetUndecided() bool {
+func (x *RecordScanRequest) GetUndecided() bool {
 	if x != nil {
 		return x.Undecided
 	}
 	return false
 }
 
-type JudgeFileResponse struct {
+type RecordScanResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *JudgeFileResponse) Reset() {
-	*x = JudgeFileResponse{}
+func (x *RecordScanResponse) Reset() {
+	*x = RecordScanResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *JudgeFileResponse) String() string {
+func (x *RecordScanResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*JudgeFileResponse) ProtoMessage() {}
+func (*RecordScanResponse) ProtoMessage() {}
 
-func (x *JudgeFileResponse) ProtoReflect() protoreflect.Message {
+func (x *RecordScanResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1510,8 +1510,8 @@ func (x *JudgeFileResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use JudgeFileResponse.ProtoReflect.Descriptor instead.
-func (*JudgeFileResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordScanResponse.ProtoReflect.Descriptor instead.
+func (*RecordScanResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{25}
 }
 
@@ -1859,27 +1859,27 @@ func (*FileCopiedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{33}
 }
 
-type FileDueRequest struct {
+type ExpireFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileDueRequest) Reset() {
-	*x = FileDueRequest{}
+func (x *ExpireFileRequest) Reset() {
+	*x = ExpireFileRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileDueRequest) String() string {
+func (x *ExpireFileRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileDueRequest) ProtoMessage() {}
+func (*ExpireFileRequest) ProtoMessage() {}
 
-func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireFileRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1891,38 +1891,38 @@ func (x *FileDueRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileDueRequest.ProtoReflect.Descriptor instead.
-func (*FileDueRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireFileRequest.ProtoReflect.Descriptor instead.
+func (*ExpireFileRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *FileDueRequest) GetId() uint64 {
+func (x *ExpireFileRequest) GetId() uint64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-type FileDueResponse struct {
+type ExpireFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileDueResponse) Reset() {
-	*x = FileDueResponse{}
+func (x *ExpireFileResponse) Reset() {
+	*x = ExpireFileResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileDueResponse) String() string {
+func (x *ExpireFileResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileDueResponse) ProtoMessage() {}
+func (*ExpireFileResponse) ProtoMessage() {}
 
-func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireFileResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1934,8 +1934,8 @@ func (x *FileDueResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileDueResponse.ProtoReflect.Descriptor instead.
-func (*FileDueResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireFileResponse.ProtoReflect.Descriptor instead.
+func (*ExpireFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{35}
 }
 
@@ -2066,7 +2066,7 @@ func (x *LocateFileRequest) GetFile() *FilePlace {
 type LocateFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
-	Facts         *FileFacts             `protobuf:"bytes,2,opt,name=facts,proto3" json:"facts,omitempty"`
+	Metadata      *FileMetadata          `protobuf:"bytes,2,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Empty: the caller may not know it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2109,9 +2109,9 @@ func (x *LocateFileResponse) GetObject() string {
 	return ""
 }
 
-func (x *LocateFileResponse) GetFacts() *FileFacts {
+func (x *LocateFileResponse) GetMetadata() *FileMetadata {
 	if x != nil {
-		return x.Facts
+		return x.Metadata
 	}
 	return nil
 }
@@ -2175,7 +2175,7 @@ func (x *FindFileRequest) GetId() uint64 {
 	return 0
 }
 
-type CarriesFileRequest struct {
+type CheckAttachmentRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -2184,20 +2184,20 @@ type CarriesFileRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *CarriesFileRequest) Reset() {
-	*x = CarriesFileRequest{}
+func (x *CheckAttachmentRequest) Reset() {
+	*x = CheckAttachmentRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriesFileRequest) String() string {
+func (x *CheckAttachmentRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriesFileRequest) ProtoMessage() {}
+func (*CheckAttachmentRequest) ProtoMessage() {}
 
-func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
+func (x *CheckAttachmentRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2209,33 +2209,33 @@ func (x *CarriesFileRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriesFileRequest.ProtoReflect.Descriptor instead.
-func (*CarriesFileRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckAttachmentRequest.ProtoReflect.Descriptor instead.
+func (*CheckAttachmentRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{41}
 }
 
-func (x *CarriesFileRequest) GetConversationId() uint64 {
+func (x *CheckAttachmentRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *CarriesFileRequest) GetSeq() uint64 {
+func (x *CheckAttachmentRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *CarriesFileRequest) GetRef() string {
+func (x *CheckAttachmentRequest) GetRef() string {
 	if x != nil {
 		return x.Ref
 	}
 	return ""
 }
 
-type CarriesFileResponse struct {
+type CheckAttachmentResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Published     bool                   `protobuf:"varint,2,opt,name=published,proto3" json:"published,omitempty"` // The message is in a channel or a page.
@@ -2243,20 +2243,20 @@ type CarriesFileResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriesFileResponse) Reset() {
-	*x = CarriesFileResponse{}
+func (x *CheckAttachmentResponse) Reset() {
+	*x = CheckAttachmentResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriesFileResponse) String() string {
+func (x *CheckAttachmentResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriesFileResponse) ProtoMessage() {}
+func (*CheckAttachmentResponse) ProtoMessage() {}
 
-func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
+func (x *CheckAttachmentResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2268,19 +2268,19 @@ func (x *CarriesFileResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriesFileResponse.ProtoReflect.Descriptor instead.
-func (*CarriesFileResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckAttachmentResponse.ProtoReflect.Descriptor instead.
+func (*CheckAttachmentResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{42}
 }
 
-func (x *CarriesFileResponse) GetName() string {
+func (x *CheckAttachmentResponse) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *CarriesFileResponse) GetPublished() bool {
+func (x *CheckAttachmentResponse) GetPublished() bool {
 	if x != nil {
 		return x.Published
 	}
@@ -2639,7 +2639,7 @@ func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
-type ShelveRequest struct {
+type RetainBlobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       string                 `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
 	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`
@@ -2648,20 +2648,20 @@ type ShelveRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelveRequest) Reset() {
-	*x = ShelveRequest{}
+func (x *RetainBlobRequest) Reset() {
+	*x = RetainBlobRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelveRequest) String() string {
+func (x *RetainBlobRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelveRequest) ProtoMessage() {}
+func (*RetainBlobRequest) ProtoMessage() {}
 
-func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
+func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2673,52 +2673,52 @@ func (x *ShelveRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelveRequest.ProtoReflect.Descriptor instead.
-func (*ShelveRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
+func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
-func (x *ShelveRequest) GetContent() string {
+func (x *RetainBlobRequest) GetContent() string {
 	if x != nil {
 		return x.Content
 	}
 	return ""
 }
 
-func (x *ShelveRequest) GetObject() string {
+func (x *RetainBlobRequest) GetObject() string {
 	if x != nil {
 		return x.Object
 	}
 	return ""
 }
 
-func (x *ShelveRequest) GetBytes() uint64 {
+func (x *RetainBlobRequest) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-type ShelveResponse struct {
+type RetainBlobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelveResponse) Reset() {
-	*x = ShelveResponse{}
+func (x *RetainBlobResponse) Reset() {
+	*x = RetainBlobResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelveResponse) String() string {
+func (x *RetainBlobResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelveResponse) ProtoMessage() {}
+func (*RetainBlobResponse) ProtoMessage() {}
 
-func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
+func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2730,12 +2730,12 @@ func (x *ShelveResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelveResponse.ProtoReflect.Descriptor instead.
-func (*ShelveResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
+func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
-type UnshelveRequest struct {
+type ReleaseBlobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       string                 `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"` // Empty: the upload was not complete.
 	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`   // Only then.
@@ -2743,20 +2743,20 @@ type UnshelveRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnshelveRequest) Reset() {
-	*x = UnshelveRequest{}
+func (x *ReleaseBlobRequest) Reset() {
+	*x = ReleaseBlobRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnshelveRequest) String() string {
+func (x *ReleaseBlobRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnshelveRequest) ProtoMessage() {}
+func (*ReleaseBlobRequest) ProtoMessage() {}
 
-func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
+func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2768,45 +2768,45 @@ func (x *UnshelveRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnshelveRequest.ProtoReflect.Descriptor instead.
-func (*UnshelveRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
-func (x *UnshelveRequest) GetContent() string {
+func (x *ReleaseBlobRequest) GetContent() string {
 	if x != nil {
 		return x.Content
 	}
 	return ""
 }
 
-func (x *UnshelveRequest) GetObject() string {
+func (x *ReleaseBlobRequest) GetObject() string {
 	if x != nil {
 		return x.Object
 	}
 	return ""
 }
 
-type UnshelveResponse struct {
+type ReleaseBlobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnshelveResponse) Reset() {
-	*x = UnshelveResponse{}
+func (x *ReleaseBlobResponse) Reset() {
+	*x = ReleaseBlobResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnshelveResponse) String() string {
+func (x *ReleaseBlobResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnshelveResponse) ProtoMessage() {}
+func (*ReleaseBlobResponse) ProtoMessage() {}
 
-func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
+func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2818,33 +2818,33 @@ func (x *UnshelveResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnshelveResponse.ProtoReflect.Descriptor instead.
-func (*UnshelveResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
+func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
-type ShelvedRequest struct {
+type GetBlobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shelf         string                 `protobuf:"bytes,1,opt,name=shelf,proto3" json:"shelf,omitempty"`
+	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelvedRequest) Reset() {
-	*x = ShelvedRequest{}
+func (x *GetBlobRequest) Reset() {
+	*x = GetBlobRequest{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelvedRequest) String() string {
+func (x *GetBlobRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelvedRequest) ProtoMessage() {}
+func (*GetBlobRequest) ProtoMessage() {}
 
-func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
+func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2856,26 +2856,26 @@ func (x *ShelvedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelvedRequest.ProtoReflect.Descriptor instead.
-func (*ShelvedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
+func (*GetBlobRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
-func (x *ShelvedRequest) GetShelf() string {
+func (x *GetBlobRequest) GetShard() string {
 	if x != nil {
-		return x.Shelf
+		return x.Shard
 	}
 	return ""
 }
 
-func (x *ShelvedRequest) GetContent() string {
+func (x *GetBlobRequest) GetContent() string {
 	if x != nil {
 		return x.Content
 	}
 	return ""
 }
 
-type ShelvedResponse struct {
+type GetBlobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
@@ -2883,20 +2883,20 @@ type ShelvedResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelvedResponse) Reset() {
-	*x = ShelvedResponse{}
+func (x *GetBlobResponse) Reset() {
+	*x = GetBlobResponse{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelvedResponse) String() string {
+func (x *GetBlobResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelvedResponse) ProtoMessage() {}
+func (*GetBlobResponse) ProtoMessage() {}
 
-func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
+func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2908,19 +2908,19 @@ func (x *ShelvedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelvedResponse.ProtoReflect.Descriptor instead.
-func (*ShelvedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
+func (*GetBlobResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
-func (x *ShelvedResponse) GetObject() string {
+func (x *GetBlobResponse) GetObject() string {
 	if x != nil {
 		return x.Object
 	}
 	return ""
 }
 
-func (x *ShelvedResponse) GetBytes() uint64 {
+func (x *GetBlobResponse) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
@@ -3095,29 +3095,29 @@ func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
-// FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
+// FileQuarantined tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
 // has accepted it. It comes again whenever the scanner is asked again.
-type FileHeld struct {
+type FileQuarantined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileHeld) Reset() {
-	*x = FileHeld{}
+func (x *FileQuarantined) Reset() {
+	*x = FileQuarantined{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileHeld) String() string {
+func (x *FileQuarantined) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileHeld) ProtoMessage() {}
+func (*FileQuarantined) ProtoMessage() {}
 
-func (x *FileHeld) ProtoReflect() protoreflect.Message {
+func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3129,12 +3129,12 @@ func (x *FileHeld) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileHeld.ProtoReflect.Descriptor instead.
-func (*FileHeld) Descriptor() ([]byte, []int) {
+// Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
+func (*FileQuarantined) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
-func (x *FileHeld) GetRef() string {
+func (x *FileQuarantined) GetRef() string {
 	if x != nil {
 		return x.Ref
 	}
@@ -3186,11 +3186,11 @@ func (x *ObjectDiscarded) GetObject() string {
 	return ""
 }
 
-// FileFacts are what the server has found out about a file. Its object has the file, then the medium
+// FileMetadata are what the server has found out about a file. Its object has the file, then the medium
 // thumbnail, then the small one.
-type FileFacts struct {
+type FileMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          FileFacts_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.FileFacts_Kind" json:"kind,omitempty"`
+	Kind          FileMetadata_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.FileMetadata_Kind" json:"kind,omitempty"`
 	Mime          string                 `protobuf:"bytes,2,opt,name=mime,proto3" json:"mime,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	MediumBytes   uint64                 `protobuf:"varint,4,opt,name=medium_bytes,json=mediumBytes,proto3" json:"medium_bytes,omitempty"`
@@ -3204,20 +3204,20 @@ type FileFacts struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileFacts) Reset() {
-	*x = FileFacts{}
+func (x *FileMetadata) Reset() {
+	*x = FileMetadata{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileFacts) String() string {
+func (x *FileMetadata) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileFacts) ProtoMessage() {}
+func (*FileMetadata) ProtoMessage() {}
 
-func (x *FileFacts) ProtoReflect() protoreflect.Message {
+func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3229,75 +3229,75 @@ func (x *FileFacts) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileFacts.ProtoReflect.Descriptor instead.
-func (*FileFacts) Descriptor() ([]byte, []int) {
+// Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
+func (*FileMetadata) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
-func (x *FileFacts) GetKind() FileFacts_Kind {
+func (x *FileMetadata) GetKind() FileMetadata_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return FileFacts_DOCUMENT
+	return FileMetadata_DOCUMENT
 }
 
-func (x *FileFacts) GetMime() string {
+func (x *FileMetadata) GetMime() string {
 	if x != nil {
 		return x.Mime
 	}
 	return ""
 }
 
-func (x *FileFacts) GetBytes() uint64 {
+func (x *FileMetadata) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-func (x *FileFacts) GetMediumBytes() uint64 {
+func (x *FileMetadata) GetMediumBytes() uint64 {
 	if x != nil {
 		return x.MediumBytes
 	}
 	return 0
 }
 
-func (x *FileFacts) GetSmallBytes() uint64 {
+func (x *FileMetadata) GetSmallBytes() uint64 {
 	if x != nil {
 		return x.SmallBytes
 	}
 	return 0
 }
 
-func (x *FileFacts) GetWidth() uint32 {
+func (x *FileMetadata) GetWidth() uint32 {
 	if x != nil {
 		return x.Width
 	}
 	return 0
 }
 
-func (x *FileFacts) GetHeight() uint32 {
+func (x *FileMetadata) GetHeight() uint32 {
 	if x != nil {
 		return x.Height
 	}
 	return 0
 }
 
-func (x *FileFacts) GetBlur() []byte {
+func (x *FileMetadata) GetBlur() []byte {
 	if x != nil {
 		return x.Blur
 	}
 	return nil
 }
 
-func (x *FileFacts) GetThumbnailMime() string {
+func (x *FileMetadata) GetThumbnailMime() string {
 	if x != nil {
 		return x.ThumbnailMime
 	}
 	return ""
 }
 
-func (x *FileFacts) GetChecksums() []uint32 {
+func (x *FileMetadata) GetChecksums() []uint32 {
 	if x != nil {
 		return x.Checksums
 	}
@@ -3314,7 +3314,7 @@ type OwnFile struct {
 	Received    uint64                 `protobuf:"varint,5,opt,name=received,proto3" json:"received,omitempty"`
 	ClaimedMime string                 `protobuf:"bytes,6,opt,name=claimed_mime,json=claimedMime,proto3" json:"claimed_mime,omitempty"`
 	Original    bool                   `protobuf:"varint,7,opt,name=original,proto3" json:"original,omitempty"`
-	Facts       *FileFacts             `protobuf:"bytes,8,opt,name=facts,proto3" json:"facts,omitempty"`
+	Metadata    *FileMetadata          `protobuf:"bytes,8,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	Content     string                 `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"` // A keyed hash of its object.
 	Uses        uint32                 `protobuf:"varint,10,opt,name=uses,proto3" json:"uses,omitempty"`     // The messages that carry it, and the profile.
 	Due         int64                  `protobuf:"varint,11,opt,name=due,proto3" json:"due,omitempty"`       // The time of its timer; 0: it has none.
@@ -3406,9 +3406,9 @@ func (x *OwnFile) GetOriginal() bool {
 	return false
 }
 
-func (x *OwnFile) GetFacts() *FileFacts {
+func (x *OwnFile) GetMetadata() *FileMetadata {
 	if x != nil {
-		return x.Facts
+		return x.Metadata
 	}
 	return nil
 }
@@ -3516,8 +3516,8 @@ func (x *FileSpace) GetLastId() uint64 {
 	return 0
 }
 
-// Attached lists the files of a message.
-type Attached struct {
+// MessageFiles lists the files of a message.
+type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Refs  []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	// The rest is for a picture that opens once.
@@ -3528,20 +3528,20 @@ type Attached struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Attached) Reset() {
-	*x = Attached{}
+func (x *MessageFiles) Reset() {
+	*x = MessageFiles{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Attached) String() string {
+func (x *MessageFiles) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Attached) ProtoMessage() {}
+func (*MessageFiles) ProtoMessage() {}
 
-func (x *Attached) ProtoReflect() protoreflect.Message {
+func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3553,33 +3553,33 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Attached.ProtoReflect.Descriptor instead.
-func (*Attached) Descriptor() ([]byte, []int) {
+// Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
+func (*MessageFiles) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
-func (x *Attached) GetRefs() []string {
+func (x *MessageFiles) GetRefs() []string {
 	if x != nil {
 		return x.Refs
 	}
 	return nil
 }
 
-func (x *Attached) GetUntil() int64 {
+func (x *MessageFiles) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *Attached) GetUnopened() uint32 {
+func (x *MessageFiles) GetUnopened() uint32 {
 	if x != nil {
 		return x.Unopened
 	}
 	return 0
 }
 
-func (x *Attached) GetClosed() bool {
+func (x *MessageFiles) GetClosed() bool {
 	if x != nil {
 		return x.Closed
 	}
@@ -3676,8 +3676,8 @@ func (*FileSender) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
-// A ShelvedContent names the object that all files with one content share. It says nothing about people.
-type ShelvedContent struct {
+// An IndexedBlob names the object that all files with one content share. It says nothing about people.
+type IndexedBlob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
@@ -3686,20 +3686,20 @@ type ShelvedContent struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelvedContent) Reset() {
-	*x = ShelvedContent{}
+func (x *IndexedBlob) Reset() {
+	*x = IndexedBlob{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelvedContent) String() string {
+func (x *IndexedBlob) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelvedContent) ProtoMessage() {}
+func (*IndexedBlob) ProtoMessage() {}
 
-func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
+func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3711,26 +3711,26 @@ func (x *ShelvedContent) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelvedContent.ProtoReflect.Descriptor instead.
-func (*ShelvedContent) Descriptor() ([]byte, []int) {
+// Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
+func (*IndexedBlob) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
-func (x *ShelvedContent) GetObject() string {
+func (x *IndexedBlob) GetObject() string {
 	if x != nil {
 		return x.Object
 	}
 	return ""
 }
 
-func (x *ShelvedContent) GetBytes() uint64 {
+func (x *IndexedBlob) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-func (x *ShelvedContent) GetFiles() uint32 {
+func (x *IndexedBlob) GetFiles() uint32 {
 	if x != nil {
 		return x.Files
 	}
@@ -3782,8 +3782,8 @@ func (x *DiscardedObject) GetObject() string {
 	return ""
 }
 
-// ShelfSize is the size of a shelf.
-type ShelfSize struct {
+// BlobIndexSize is the size of a shelf.
+type BlobIndexSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // Of its objects.
 	FileBytes     uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // Of its files. The limit is on these, or it would tell that a file is here already.
@@ -3791,20 +3791,20 @@ type ShelfSize struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShelfSize) Reset() {
-	*x = ShelfSize{}
+func (x *BlobIndexSize) Reset() {
+	*x = BlobIndexSize{}
 	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShelfSize) String() string {
+func (x *BlobIndexSize) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShelfSize) ProtoMessage() {}
+func (*BlobIndexSize) ProtoMessage() {}
 
-func (x *ShelfSize) ProtoReflect() protoreflect.Message {
+func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3816,19 +3816,19 @@ func (x *ShelfSize) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShelfSize.ProtoReflect.Descriptor instead.
-func (*ShelfSize) Descriptor() ([]byte, []int) {
+// Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
+func (*BlobIndexSize) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
-func (x *ShelfSize) GetBytes() uint64 {
+func (x *BlobIndexSize) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-func (x *ShelfSize) GetFileBytes() uint64 {
+func (x *BlobIndexSize) GetFileBytes() uint64 {
 	if x != nil {
 		return x.FileBytes
 	}
@@ -3860,14 +3860,14 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"used_bytes\x18\x03 \x01(\x04R\tusedBytes\x12\x1f\n" +
 	"\vquota_bytes\x18\x04 \x01(\x04R\n" +
 	"quotaBytes\x12$\n" +
-	"\x0emax_file_bytes\x18\x05 \x01(\x04R\fmaxFileBytes\"\xc5\x01\n" +
+	"\x0emax_file_bytes\x18\x05 \x01(\x04R\fmaxFileBytes\"\xc8\x01\n" +
 	"\bFileItem\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12,\n" +
 	"\x05state\x18\x04 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x14\n" +
-	"\x05bytes\x18\x05 \x01(\x04R\x05bytes\x12+\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x17.kith.v1.FileFacts.KindR\x04kind\x12\x12\n" +
+	"\x05bytes\x18\x05 \x01(\x04R\x05bytes\x12.\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x1a.kith.v1.FileMetadata.KindR\x04kind\x12\x12\n" +
 	"\x04mime\x18\a \x01(\tR\x04mime\"D\n" +
 	"\x11DeleteFileRequest\x12\x1d\n" +
 	"\n" +
@@ -3911,22 +3911,22 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x1a\n" +
 	"\breceived\x18\x02 \x01(\x04R\breceived\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\fR\x04hash\"\x16\n" +
-	"\x14FileProgressResponse\"c\n" +
+	"\x14FileProgressResponse\"l\n" +
 	"\x11FinishFileRequest\x12\x10\n" +
-	"\x03ref\x18\x01 \x01(\tR\x03ref\x12(\n" +
-	"\x05facts\x18\x02 \x01(\v2\x12.kith.v1.FileFactsR\x05facts\x12\x12\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x121\n" +
+	"\bmetadata\x18\x02 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\fR\x04hash\"\x14\n" +
 	"\x12FinishFileResponse\"$\n" +
 	"\x10UnscannedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"S\n" +
 	"\x11UnscannedResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x04file\x18\x02 \x01(\v2\x11.kith.v1.FileItemR\x04file\"\\\n" +
-	"\x10JudgeFileRequest\x12\x10\n" +
+	"\x04file\x18\x02 \x01(\v2\x11.kith.v1.FileItemR\x04file\"]\n" +
+	"\x11RecordScanRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x18\n" +
 	"\arefused\x18\x02 \x01(\bR\arefused\x12\x1c\n" +
-	"\tundecided\x18\x03 \x01(\bR\tundecided\"\x13\n" +
-	"\x11JudgeFileResponse\"%\n" +
+	"\tundecided\x18\x03 \x01(\bR\tundecided\"\x14\n" +
+	"\x12RecordScanResponse\"%\n" +
 	"\x11RescanFileRequest\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\"\x14\n" +
 	"\x12RescanFileResponse\"*\n" +
@@ -3941,27 +3941,27 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x0fUseFileResponse\"<\n" +
 	"\x11FileCopiedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
-	"\x12FileCopiedResponse\" \n" +
-	"\x0eFileDueRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\x11\n" +
-	"\x0fFileDueResponse\"*\n" +
+	"\x12FileCopiedResponse\"#\n" +
+	"\x11ExpireFileRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\x14\n" +
+	"\x12ExpireFileResponse\"*\n" +
 	"\x12ReviewFilesRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x15\n" +
 	"\x13ReviewFilesResponse\";\n" +
 	"\x11LocateFileRequest\x12&\n" +
-	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"j\n" +
+	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"s\n" +
 	"\x12LocateFileResponse\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object\x12(\n" +
-	"\x05facts\x18\x02 \x01(\v2\x12.kith.v1.FileFactsR\x05facts\x12\x12\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object\x121\n" +
+	"\bmetadata\x18\x02 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"7\n" +
 	"\x0fFindFileRequest\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\x04R\x05owner\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\"a\n" +
-	"\x12CarriesFileRequest\x12'\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"e\n" +
+	"\x16CheckAttachmentRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x10\n" +
-	"\x03ref\x18\x03 \x01(\tR\x03ref\"G\n" +
-	"\x13CarriesFileResponse\x12\x12\n" +
+	"\x03ref\x18\x03 \x01(\tR\x03ref\"K\n" +
+	"\x17CheckAttachmentResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpublished\x18\x02 \x01(\bR\tpublished\"U\n" +
 	"\x13ReserveFilesRequest\x12\x12\n" +
@@ -3979,20 +3979,20 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x17ForgetFilesPageResponse\"$\n" +
 	"\x10CloseOnceRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x13\n" +
-	"\x11CloseOnceResponse\"W\n" +
-	"\rShelveRequest\x12\x18\n" +
+	"\x11CloseOnceResponse\"[\n" +
+	"\x11RetainBlobRequest\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\tR\acontent\x12\x16\n" +
 	"\x06object\x18\x02 \x01(\tR\x06object\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x10\n" +
-	"\x0eShelveResponse\"C\n" +
-	"\x0fUnshelveRequest\x12\x18\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x14\n" +
+	"\x12RetainBlobResponse\"F\n" +
+	"\x12ReleaseBlobRequest\x12\x18\n" +
 	"\acontent\x18\x01 \x01(\tR\acontent\x12\x16\n" +
-	"\x06object\x18\x02 \x01(\tR\x06object\"\x12\n" +
-	"\x10UnshelveResponse\"@\n" +
-	"\x0eShelvedRequest\x12\x14\n" +
-	"\x05shelf\x18\x01 \x01(\tR\x05shelf\x12\x18\n" +
+	"\x06object\x18\x02 \x01(\tR\x06object\"\x15\n" +
+	"\x13ReleaseBlobResponse\"@\n" +
+	"\x0eGetBlobRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\"?\n" +
-	"\x0fShelvedResponse\x12\x16\n" +
+	"\x0fGetBlobResponse\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\"$\n" +
 	"\x10DiscardedRequest\x12\x10\n" +
@@ -4001,13 +4001,13 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06object\x18\x01 \x01(\tR\x06object\"(\n" +
 	"\x14ObjectDeletedRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
-	"\x15ObjectDeletedResponse\")\n" +
-	"\bFileHeld\x12\x10\n" +
+	"\x15ObjectDeletedResponse\"0\n" +
+	"\x0fFileQuarantined\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref:\v\x92\xb5\x18\a\b\xe0\x03\x10\x02\x18\x01\"6\n" +
 	"\x0fObjectDiscarded\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object:\v\x92\xb5\x18\a\b\xe1\x03\x10\x02\x18\x01\"\x83\x03\n" +
-	"\tFileFacts\x12+\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x17.kith.v1.FileFacts.KindR\x04kind\x12\x12\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:\v\x92\xb5\x18\a\b\xe1\x03\x10\x02\x18\x01\"\x88\x03\n" +
+	"\fFileMetadata\x12.\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1a.kith.v1.FileMetadata.KindR\x04kind\x12\x12\n" +
 	"\x04mime\x18\x02 \x01(\tR\x04mime\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12'\n" +
 	"\fmedium_bytes\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\vmediumBytes\x12%\n" +
@@ -4018,12 +4018,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x04blur\x18\b \x01(\fB\x04\xb0\xb5\x18\x01R\x04blur\x12+\n" +
 	"\x0ethumbnail_mime\x18\t \x01(\tB\x04\xb0\xb5\x18\x01R\rthumbnailMime\x12\"\n" +
 	"\tchecksums\x18\n" +
-	" \x03(\aB\x04\xb0\xb5\x18\x01R\tchecksums\"6\n" +
+	" \x03(\aB\x04\xb0\xb5\x18\x01R\tchecksums\"5\n" +
 	"\x04Kind\x12\f\n" +
-	"\bDOCUMENT\x10\x00\x12\v\n" +
-	"\aPICTURE\x10\x01\x12\t\n" +
-	"\x05SOUND\x10\x02\x12\b\n" +
-	"\x04FILM\x10\x03\"\xb4\x04\n" +
+	"\bDOCUMENT\x10\x00\x12\t\n" +
+	"\x05IMAGE\x10\x01\x12\t\n" +
+	"\x05AUDIO\x10\x02\x12\t\n" +
+	"\x05VIDEO\x10\x03\"\xbd\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4031,8 +4031,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06length\x18\x04 \x01(\x04R\x06length\x12 \n" +
 	"\breceived\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\breceived\x12'\n" +
 	"\fclaimed_mime\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\vclaimedMime\x12\x1a\n" +
-	"\boriginal\x18\a \x01(\bR\boriginal\x12(\n" +
-	"\x05facts\x18\b \x01(\v2\x12.kith.v1.FileFactsR\x05facts\x12\x1e\n" +
+	"\boriginal\x18\a \x01(\bR\boriginal\x121\n" +
+	"\bmetadata\x18\b \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\x12\x1e\n" +
 	"\acontent\x18\t \x01(\tB\x04\xb0\xb5\x18\x01R\acontent\x12\x18\n" +
 	"\x04uses\x18\n" +
 	" \x01(\rB\x04\xb0\xb5\x18\x01R\x04uses\x12\x16\n" +
@@ -4048,8 +4048,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
-	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:>\x9a\xb5\x18:\b\xa1\x02\x1a\"to limit the space for their files*\vfiles/space0\x01@\x01X\x01\"\xb3\x01\n" +
-	"\bAttached\x12\x12\n" +
+	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:>\x9a\xb5\x18:\b\xa1\x02\x1a\"to limit the space for their files*\vfiles/space0\x01@\x01X\x01\"\xb7\x01\n" +
+	"\fMessageFiles\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
 	"\bunopened\x18\x03 \x01(\rR\bunopened\x12\x16\n" +
@@ -4059,17 +4059,17 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device:R\x9a\xb5\x18N\b\xa3\x02\x1a$to let them open a picture only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"Z\n" +
 	"\n" +
-	"FileSender:L\x9a\xb5\x18H\b\xa4\x02\x1a:to find the messages with their files when they are erased0\x01@\x01J\x01\x03X\x01\"\x8a\x01\n" +
-	"\x0eShelvedContent\x12\x16\n" +
+	"FileSender:L\x9a\xb5\x18H\b\xa4\x02\x1a:to find the messages with their files when they are erased0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
+	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"\x8a\x01\n" +
 	"\x0fDiscardedObject\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object:_\x9a\xb5\x18[\b\x94\x04\x1aHto delete the bytes of a file, however long the disk or the bucket fails0\x03@\x01J\x01\x06R\x03seqX\x01\"}\n" +
-	"\tShelfSize\x12\x14\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:_\x9a\xb5\x18[\b\x94\x04\x1aHto delete the bytes of a file, however long the disk or the bucket fails0\x03@\x01J\x01\x06R\x03seqX\x01\"\x81\x01\n" +
+	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xbf\x13\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xf4\x13\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -4084,26 +4084,28 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12M\n" +
 	"\x06Finish\x12\x1a.kith.v1.FinishFileRequest\x1a\x1b.kith.v1.FinishFileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12Q\n" +
-	"\tUnscanned\x12\x19.kith.v1.UnscannedRequest\x1a\x1a.kith.v1.UnscannedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12L\n" +
-	"\x05Judge\x12\x19.kith.v1.JudgeFileRequest\x1a\x1a.kith.v1.JudgeFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\tUnscanned\x12\x19.kith.v1.UnscannedRequest\x1a\x1a.kith.v1.UnscannedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\n" +
+	"RecordScan\x12\x1a.kith.v1.RecordScanRequest\x1a\x1b.kith.v1.RecordScanResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Rescan\x12\x1a.kith.v1.RescanFileRequest\x1a\x1b.kith.v1.RescanFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
 	"\bDescribe\x12\x1d.kith.v1.DescribeFilesRequest\x1a\x1e.kith.v1.DescribeFilesResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12F\n" +
 	"\x03Use\x12\x17.kith.v1.UseFileRequest\x1a\x18.kith.v1.UseFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
-	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12F\n" +
-	"\x03Due\x12\x17.kith.v1.FileDueRequest\x1a\x18.kith.v1.FileDueResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
+	"\x06Copied\x12\x1a.kith.v1.FileCopiedRequest\x1a\x1b.kith.v1.FileCopiedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x06Expire\x12\x1a.kith.v1.ExpireFileRequest\x1a\x1b.kith.v1.ExpireFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12P\n" +
 	"\x06Locate\x12\x1a.kith.v1.LocateFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Find\x12\x18.kith.v1.FindFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12d\n" +
-	"\aCarries\x12\x1b.kith.v1.CarriesFileRequest\x1a\x1c.kith.v1.CarriesFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\x04Find\x12\x18.kith.v1.FindFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12t\n" +
+	"\x0fCheckAttachment\x12\x1f.kith.v1.CheckAttachmentRequest\x1a .kith.v1.CheckAttachmentResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
 	"\aReserve\x12\x1c.kith.v1.ReserveFilesRequest\x1a\x1d.kith.v1.ReserveFilesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\n" +
 	"DetachPage\x12\x1a.kith.v1.DetachPageRequest\x1a\x1b.kith.v1.DetachPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
 	"\n" +
 	"ForgetPage\x12\x1f.kith.v1.ForgetFilesPageRequest\x1a .kith.v1.ForgetFilesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12P\n" +
-	"\tCloseOnce\x12\x19.kith.v1.CloseOnceRequest\x1a\x1a.kith.v1.CloseOnceResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12G\n" +
-	"\x06Shelve\x12\x16.kith.v1.ShelveRequest\x1a\x17.kith.v1.ShelveResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12M\n" +
-	"\bUnshelve\x12\x18.kith.v1.UnshelveRequest\x1a\x19.kith.v1.UnshelveResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
-	"\aShelved\x12\x17.kith.v1.ShelvedRequest\x1a\x18.kith.v1.ShelvedResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shelf(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\tCloseOnce\x12\x19.kith.v1.CloseOnceRequest\x1a\x1a.kith.v1.CloseOnceResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\n" +
+	"RetainBlob\x12\x1a.kith.v1.RetainBlobRequest\x1a\x1b.kith.v1.RetainBlobResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12V\n" +
+	"\vReleaseBlob\x12\x1b.kith.v1.ReleaseBlobRequest\x1a\x1c.kith.v1.ReleaseBlobResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
+	"\aGetBlob\x12\x17.kith.v1.GetBlobRequest\x1a\x18.kith.v1.GetBlobResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -4122,7 +4124,7 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_actors_feature_files_files_proto_goTypes = []any{
-	(FileFacts_Kind)(0),             // 0: kith.v1.FileFacts.Kind
+	(FileMetadata_Kind)(0),          // 0: kith.v1.FileMetadata.Kind
 	(OwnFile_State)(0),              // 1: kith.v1.OwnFile.State
 	(*BeginFileRequest)(nil),        // 2: kith.v1.BeginFileRequest
 	(*BeginFileResponse)(nil),       // 3: kith.v1.BeginFileResponse
@@ -4148,8 +4150,8 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*FinishFileResponse)(nil),      // 23: kith.v1.FinishFileResponse
 	(*UnscannedRequest)(nil),        // 24: kith.v1.UnscannedRequest
 	(*UnscannedResponse)(nil),       // 25: kith.v1.UnscannedResponse
-	(*JudgeFileRequest)(nil),        // 26: kith.v1.JudgeFileRequest
-	(*JudgeFileResponse)(nil),       // 27: kith.v1.JudgeFileResponse
+	(*RecordScanRequest)(nil),       // 26: kith.v1.RecordScanRequest
+	(*RecordScanResponse)(nil),      // 27: kith.v1.RecordScanResponse
 	(*RescanFileRequest)(nil),       // 28: kith.v1.RescanFileRequest
 	(*RescanFileResponse)(nil),      // 29: kith.v1.RescanFileResponse
 	(*DescribeFilesRequest)(nil),    // 30: kith.v1.DescribeFilesRequest
@@ -4158,15 +4160,15 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*UseFileResponse)(nil),         // 33: kith.v1.UseFileResponse
 	(*FileCopiedRequest)(nil),       // 34: kith.v1.FileCopiedRequest
 	(*FileCopiedResponse)(nil),      // 35: kith.v1.FileCopiedResponse
-	(*FileDueRequest)(nil),          // 36: kith.v1.FileDueRequest
-	(*FileDueResponse)(nil),         // 37: kith.v1.FileDueResponse
+	(*ExpireFileRequest)(nil),       // 36: kith.v1.ExpireFileRequest
+	(*ExpireFileResponse)(nil),      // 37: kith.v1.ExpireFileResponse
 	(*ReviewFilesRequest)(nil),      // 38: kith.v1.ReviewFilesRequest
 	(*ReviewFilesResponse)(nil),     // 39: kith.v1.ReviewFilesResponse
 	(*LocateFileRequest)(nil),       // 40: kith.v1.LocateFileRequest
 	(*LocateFileResponse)(nil),      // 41: kith.v1.LocateFileResponse
 	(*FindFileRequest)(nil),         // 42: kith.v1.FindFileRequest
-	(*CarriesFileRequest)(nil),      // 43: kith.v1.CarriesFileRequest
-	(*CarriesFileResponse)(nil),     // 44: kith.v1.CarriesFileResponse
+	(*CheckAttachmentRequest)(nil),  // 43: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil), // 44: kith.v1.CheckAttachmentResponse
 	(*ReserveFilesRequest)(nil),     // 45: kith.v1.ReserveFilesRequest
 	(*ReserveFilesResponse)(nil),    // 46: kith.v1.ReserveFilesResponse
 	(*DetachPageRequest)(nil),       // 47: kith.v1.DetachPageRequest
@@ -4175,44 +4177,44 @@ var file_actors_feature_files_files_proto_goTypes = []any{
 	(*ForgetFilesPageResponse)(nil), // 50: kith.v1.ForgetFilesPageResponse
 	(*CloseOnceRequest)(nil),        // 51: kith.v1.CloseOnceRequest
 	(*CloseOnceResponse)(nil),       // 52: kith.v1.CloseOnceResponse
-	(*ShelveRequest)(nil),           // 53: kith.v1.ShelveRequest
-	(*ShelveResponse)(nil),          // 54: kith.v1.ShelveResponse
-	(*UnshelveRequest)(nil),         // 55: kith.v1.UnshelveRequest
-	(*UnshelveResponse)(nil),        // 56: kith.v1.UnshelveResponse
-	(*ShelvedRequest)(nil),          // 57: kith.v1.ShelvedRequest
-	(*ShelvedResponse)(nil),         // 58: kith.v1.ShelvedResponse
+	(*RetainBlobRequest)(nil),       // 53: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),      // 54: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),      // 55: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),     // 56: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),          // 57: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 58: kith.v1.GetBlobResponse
 	(*DiscardedRequest)(nil),        // 59: kith.v1.DiscardedRequest
 	(*DiscardedResponse)(nil),       // 60: kith.v1.DiscardedResponse
 	(*ObjectDeletedRequest)(nil),    // 61: kith.v1.ObjectDeletedRequest
 	(*ObjectDeletedResponse)(nil),   // 62: kith.v1.ObjectDeletedResponse
-	(*FileHeld)(nil),                // 63: kith.v1.FileHeld
+	(*FileQuarantined)(nil),         // 63: kith.v1.FileQuarantined
 	(*ObjectDiscarded)(nil),         // 64: kith.v1.ObjectDiscarded
-	(*FileFacts)(nil),               // 65: kith.v1.FileFacts
+	(*FileMetadata)(nil),            // 65: kith.v1.FileMetadata
 	(*OwnFile)(nil),                 // 66: kith.v1.OwnFile
 	(*FileSpace)(nil),               // 67: kith.v1.FileSpace
-	(*Attached)(nil),                // 68: kith.v1.Attached
+	(*MessageFiles)(nil),            // 68: kith.v1.MessageFiles
 	(*OpenedOnce)(nil),              // 69: kith.v1.OpenedOnce
 	(*FileSender)(nil),              // 70: kith.v1.FileSender
-	(*ShelvedContent)(nil),          // 71: kith.v1.ShelvedContent
+	(*IndexedBlob)(nil),             // 71: kith.v1.IndexedBlob
 	(*DiscardedObject)(nil),         // 72: kith.v1.DiscardedObject
-	(*ShelfSize)(nil),               // 73: kith.v1.ShelfSize
+	(*BlobIndexSize)(nil),           // 73: kith.v1.BlobIndexSize
 	(*Event)(nil),                   // 74: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
-	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileFacts.Kind
+	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
 	74, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
 	66, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	65, // 6: kith.v1.FinishFileRequest.facts:type_name -> kith.v1.FileFacts
+	65, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
 	66, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	65, // 10: kith.v1.LocateFileResponse.facts:type_name -> kith.v1.FileFacts
-	0,  // 11: kith.v1.FileFacts.kind:type_name -> kith.v1.FileFacts.Kind
+	65, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	0,  // 11: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
 	1,  // 12: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	65, // 13: kith.v1.OwnFile.facts:type_name -> kith.v1.FileFacts
+	65, // 13: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
 	2,  // 14: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
 	4,  // 15: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
 	7,  // 16: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
@@ -4224,23 +4226,23 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	20, // 22: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
 	22, // 23: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
 	24, // 24: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
-	26, // 25: kith.v1.Files.Judge:input_type -> kith.v1.JudgeFileRequest
+	26, // 25: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
 	28, // 26: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
 	30, // 27: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
 	32, // 28: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
 	34, // 29: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	36, // 30: kith.v1.Files.Due:input_type -> kith.v1.FileDueRequest
+	36, // 30: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
 	38, // 31: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
 	40, // 32: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
 	42, // 33: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	43, // 34: kith.v1.Files.Carries:input_type -> kith.v1.CarriesFileRequest
+	43, // 34: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
 	45, // 35: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
 	47, // 36: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
 	49, // 37: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
 	51, // 38: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	53, // 39: kith.v1.Files.Shelve:input_type -> kith.v1.ShelveRequest
-	55, // 40: kith.v1.Files.Unshelve:input_type -> kith.v1.UnshelveRequest
-	57, // 41: kith.v1.Files.Shelved:input_type -> kith.v1.ShelvedRequest
+	53, // 39: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	55, // 40: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	57, // 41: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
 	59, // 42: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
 	61, // 43: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
 	3,  // 44: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
@@ -4254,23 +4256,23 @@ var file_actors_feature_files_files_proto_depIdxs = []int32{
 	21, // 52: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
 	23, // 53: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
 	25, // 54: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 55: kith.v1.Files.Judge:output_type -> kith.v1.JudgeFileResponse
+	27, // 55: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
 	29, // 56: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
 	31, // 57: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
 	33, // 58: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
 	35, // 59: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	37, // 60: kith.v1.Files.Due:output_type -> kith.v1.FileDueResponse
+	37, // 60: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
 	39, // 61: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
 	41, // 62: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
 	41, // 63: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	44, // 64: kith.v1.Files.Carries:output_type -> kith.v1.CarriesFileResponse
+	44, // 64: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
 	46, // 65: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
 	48, // 66: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
 	50, // 67: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
 	52, // 68: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	54, // 69: kith.v1.Files.Shelve:output_type -> kith.v1.ShelveResponse
-	56, // 70: kith.v1.Files.Unshelve:output_type -> kith.v1.UnshelveResponse
-	58, // 71: kith.v1.Files.Shelved:output_type -> kith.v1.ShelvedResponse
+	54, // 69: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	56, // 70: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	58, // 71: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
 	60, // 72: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
 	62, // 73: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
 	44, // [44:74] is the sub-list for method output_type

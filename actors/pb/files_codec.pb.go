@@ -201,21 +201,23 @@ func (m *UnscannedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *UnscannedResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *UnscannedResponse) CloneVT() *UnscannedResponse { return ProtoClone(m).(*UnscannedResponse) }
 
-func (m *JudgeFileRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *JudgeFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *JudgeFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordScanRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordScanRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordScanRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *JudgeFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *JudgeFileRequest) CloneVT() *JudgeFileRequest { return ProtoClone(m).(*JudgeFileRequest) }
+func (m *RecordScanRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *RecordScanRequest) CloneVT() *RecordScanRequest { return ProtoClone(m).(*RecordScanRequest) }
 
-func (m *JudgeFileResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *JudgeFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *JudgeFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordScanResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordScanResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordScanResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *JudgeFileResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *JudgeFileResponse) CloneVT() *JudgeFileResponse { return ProtoClone(m).(*JudgeFileResponse) }
+func (m *RecordScanResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordScanResponse) CloneVT() *RecordScanResponse {
+	return ProtoClone(m).(*RecordScanResponse)
+}
 
 func (m *RescanFileRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *RescanFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -289,21 +291,23 @@ func (m *FileCopiedResponse) CloneVT() *FileCopiedResponse {
 	return ProtoClone(m).(*FileCopiedResponse)
 }
 
-func (m *FileDueRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FileDueRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileDueRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileDueRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileDueRequest) CloneVT() *FileDueRequest   { return ProtoClone(m).(*FileDueRequest) }
+func (m *ExpireFileRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ExpireFileRequest) CloneVT() *ExpireFileRequest { return ProtoClone(m).(*ExpireFileRequest) }
 
-func (m *FileDueResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FileDueResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileDueResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireFileResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileDueResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileDueResponse) CloneVT() *FileDueResponse  { return ProtoClone(m).(*FileDueResponse) }
+func (m *ExpireFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireFileResponse) CloneVT() *ExpireFileResponse {
+	return ProtoClone(m).(*ExpireFileResponse)
+}
 
 func (m *ReviewFilesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReviewFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -351,24 +355,24 @@ func (m *FindFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *FindFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *FindFileRequest) CloneVT() *FindFileRequest  { return ProtoClone(m).(*FindFileRequest) }
 
-func (m *CarriesFileRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *CarriesFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *CarriesFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckAttachmentRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckAttachmentRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckAttachmentRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *CarriesFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *CarriesFileRequest) CloneVT() *CarriesFileRequest {
-	return ProtoClone(m).(*CarriesFileRequest)
+func (m *CheckAttachmentRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckAttachmentRequest) CloneVT() *CheckAttachmentRequest {
+	return ProtoClone(m).(*CheckAttachmentRequest)
 }
 
-func (m *CarriesFileResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *CarriesFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *CarriesFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckAttachmentResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckAttachmentResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckAttachmentResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *CarriesFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *CarriesFileResponse) CloneVT() *CarriesFileResponse {
-	return ProtoClone(m).(*CarriesFileResponse)
+func (m *CheckAttachmentResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckAttachmentResponse) CloneVT() *CheckAttachmentResponse {
+	return ProtoClone(m).(*CheckAttachmentResponse)
 }
 
 func (m *ReserveFilesRequest) SizeVT() int                { return ProtoSize(m) }
@@ -445,51 +449,59 @@ func (m *CloseOnceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *CloseOnceResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *CloseOnceResponse) CloneVT() *CloseOnceResponse { return ProtoClone(m).(*CloseOnceResponse) }
 
-func (m *ShelveRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ShelveRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ShelveRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ShelveRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ShelveRequest) CloneVT() *ShelveRequest                      { return ProtoClone(m).(*ShelveRequest) }
-
-func (m *ShelveResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShelveResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShelveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetainBlobRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RetainBlobRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetainBlobRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShelveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShelveResponse) CloneVT() *ShelveResponse   { return ProtoClone(m).(*ShelveResponse) }
+func (m *RetainBlobRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *RetainBlobRequest) CloneVT() *RetainBlobRequest { return ProtoClone(m).(*RetainBlobRequest) }
 
-func (m *UnshelveRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UnshelveRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnshelveRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RetainBlobResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RetainBlobResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetainBlobResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnshelveRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnshelveRequest) CloneVT() *UnshelveRequest  { return ProtoClone(m).(*UnshelveRequest) }
+func (m *RetainBlobResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetainBlobResponse) CloneVT() *RetainBlobResponse {
+	return ProtoClone(m).(*RetainBlobResponse)
+}
 
-func (m *UnshelveResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnshelveResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnshelveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReleaseBlobRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReleaseBlobRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReleaseBlobRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnshelveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnshelveResponse) CloneVT() *UnshelveResponse { return ProtoClone(m).(*UnshelveResponse) }
+func (m *ReleaseBlobRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReleaseBlobRequest) CloneVT() *ReleaseBlobRequest {
+	return ProtoClone(m).(*ReleaseBlobRequest)
+}
 
-func (m *ShelvedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShelvedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShelvedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReleaseBlobResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReleaseBlobResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReleaseBlobResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShelvedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShelvedRequest) CloneVT() *ShelvedRequest   { return ProtoClone(m).(*ShelvedRequest) }
+func (m *ReleaseBlobResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReleaseBlobResponse) CloneVT() *ReleaseBlobResponse {
+	return ProtoClone(m).(*ReleaseBlobResponse)
+}
 
-func (m *ShelvedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShelvedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShelvedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetBlobRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetBlobRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetBlobRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShelvedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShelvedResponse) CloneVT() *ShelvedResponse  { return ProtoClone(m).(*ShelvedResponse) }
+func (m *GetBlobRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetBlobRequest) CloneVT() *GetBlobRequest   { return ProtoClone(m).(*GetBlobRequest) }
+
+func (m *GetBlobResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetBlobResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetBlobResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GetBlobResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetBlobResponse) CloneVT() *GetBlobResponse  { return ProtoClone(m).(*GetBlobResponse) }
 
 func (m *DiscardedRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DiscardedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -527,11 +539,13 @@ func (m *ObjectDeletedResponse) CloneVT() *ObjectDeletedResponse {
 	return ProtoClone(m).(*ObjectDeletedResponse)
 }
 
-func (m *FileHeld) SizeVT() int                                  { return ProtoSize(m) }
-func (m *FileHeld) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *FileHeld) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *FileHeld) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *FileHeld) CloneVT() *FileHeld                           { return ProtoClone(m).(*FileHeld) }
+func (m *FileQuarantined) SizeVT() int                { return ProtoSize(m) }
+func (m *FileQuarantined) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FileQuarantined) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FileQuarantined) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FileQuarantined) CloneVT() *FileQuarantined  { return ProtoClone(m).(*FileQuarantined) }
 
 func (m *ObjectDiscarded) SizeVT() int                { return ProtoSize(m) }
 func (m *ObjectDiscarded) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -541,11 +555,11 @@ func (m *ObjectDiscarded) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ObjectDiscarded) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ObjectDiscarded) CloneVT() *ObjectDiscarded  { return ProtoClone(m).(*ObjectDiscarded) }
 
-func (m *FileFacts) SizeVT() int                                  { return ProtoSize(m) }
-func (m *FileFacts) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *FileFacts) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *FileFacts) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *FileFacts) CloneVT() *FileFacts                          { return ProtoClone(m).(*FileFacts) }
+func (m *FileMetadata) SizeVT() int                                  { return ProtoSize(m) }
+func (m *FileMetadata) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *FileMetadata) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *FileMetadata) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *FileMetadata) CloneVT() *FileMetadata                       { return ProtoClone(m).(*FileMetadata) }
 
 func (m *OwnFile) SizeVT() int                                  { return ProtoSize(m) }
 func (m *OwnFile) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -559,11 +573,11 @@ func (m *FileSpace) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *FileSpace) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *FileSpace) CloneVT() *FileSpace                          { return ProtoClone(m).(*FileSpace) }
 
-func (m *Attached) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Attached) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Attached) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Attached) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Attached) CloneVT() *Attached                           { return ProtoClone(m).(*Attached) }
+func (m *MessageFiles) SizeVT() int                                  { return ProtoSize(m) }
+func (m *MessageFiles) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *MessageFiles) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *MessageFiles) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *MessageFiles) CloneVT() *MessageFiles                       { return ProtoClone(m).(*MessageFiles) }
 
 func (m *OpenedOnce) SizeVT() int                                  { return ProtoSize(m) }
 func (m *OpenedOnce) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -577,13 +591,11 @@ func (m *FileSender) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *FileSender) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *FileSender) CloneVT() *FileSender                         { return ProtoClone(m).(*FileSender) }
 
-func (m *ShelvedContent) SizeVT() int                { return ProtoSize(m) }
-func (m *ShelvedContent) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShelvedContent) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ShelvedContent) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShelvedContent) CloneVT() *ShelvedContent   { return ProtoClone(m).(*ShelvedContent) }
+func (m *IndexedBlob) SizeVT() int                                  { return ProtoSize(m) }
+func (m *IndexedBlob) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *IndexedBlob) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *IndexedBlob) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *IndexedBlob) CloneVT() *IndexedBlob                        { return ProtoClone(m).(*IndexedBlob) }
 
 func (m *DiscardedObject) SizeVT() int                { return ProtoSize(m) }
 func (m *DiscardedObject) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -593,8 +605,8 @@ func (m *DiscardedObject) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *DiscardedObject) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *DiscardedObject) CloneVT() *DiscardedObject  { return ProtoClone(m).(*DiscardedObject) }
 
-func (m *ShelfSize) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ShelfSize) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ShelfSize) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ShelfSize) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ShelfSize) CloneVT() *ShelfSize                          { return ProtoClone(m).(*ShelfSize) }
+func (m *BlobIndexSize) SizeVT() int                                  { return ProtoSize(m) }
+func (m *BlobIndexSize) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *BlobIndexSize) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *BlobIndexSize) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *BlobIndexSize) CloneVT() *BlobIndexSize                      { return ProtoClone(m).(*BlobIndexSize) }

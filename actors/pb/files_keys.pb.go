@@ -22,21 +22,21 @@ func (OwnFileKey) TakeFrom(b Key) (k OwnFileKey, rest Key) {
 	return k, b
 }
 
-// AttachedKey is the key of a row of Attached.
-type AttachedKey struct {
+// MessageFilesKey is the key of a row of MessageFiles.
+type MessageFilesKey struct {
 	Seq uint64
 }
 
 // Row says which rows have such keys.
-func (AttachedKey) Row() *Attached { return nil }
+func (MessageFilesKey) Row() *MessageFiles { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k AttachedKey) AppendTo(b Key) Key {
+func (k MessageFilesKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
 // TakeFrom splits off a leading key.
-func (AttachedKey) TakeFrom(b Key) (k AttachedKey, rest Key) {
+func (MessageFilesKey) TakeFrom(b Key) (k MessageFilesKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
@@ -86,21 +86,21 @@ func (FileSenderKey) TakeFrom(b Key) (k FileSenderKey, rest Key) {
 	return k, b
 }
 
-// ShelvedContentKey is the key of a row of ShelvedContent.
-type ShelvedContentKey struct {
+// IndexedBlobKey is the key of a row of IndexedBlob.
+type IndexedBlobKey struct {
 	Content string
 }
 
 // Row says which rows have such keys.
-func (ShelvedContentKey) Row() *ShelvedContent { return nil }
+func (IndexedBlobKey) Row() *IndexedBlob { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ShelvedContentKey) AppendTo(b Key) Key {
+func (k IndexedBlobKey) AppendTo(b Key) Key {
 	return b.Str(k.Content)
 }
 
 // TakeFrom splits off a leading key.
-func (ShelvedContentKey) TakeFrom(b Key) (k ShelvedContentKey, rest Key) {
+func (IndexedBlobKey) TakeFrom(b Key) (k IndexedBlobKey, rest Key) {
 	k.Content, b = b.TakeStr()
 	return k, b
 }

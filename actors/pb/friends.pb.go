@@ -449,7 +449,7 @@ func (*SetFriendRulesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{4}
 }
 
-type AskFriendRequest struct {
+type SendFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -459,20 +459,20 @@ type AskFriendRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AskFriendRequest) Reset() {
-	*x = AskFriendRequest{}
+func (x *SendFriendRequest) Reset() {
+	*x = SendFriendRequest{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AskFriendRequest) String() string {
+func (x *SendFriendRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AskFriendRequest) ProtoMessage() {}
+func (*SendFriendRequest) ProtoMessage() {}
 
-func (x *AskFriendRequest) ProtoReflect() protoreflect.Message {
+func (x *SendFriendRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -484,40 +484,40 @@ func (x *AskFriendRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AskFriendRequest.ProtoReflect.Descriptor instead.
-func (*AskFriendRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SendFriendRequest.ProtoReflect.Descriptor instead.
+func (*SendFriendRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *AskFriendRequest) GetRequestId() string {
+func (x *SendFriendRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *AskFriendRequest) GetUserId() string {
+func (x *SendFriendRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *AskFriendRequest) GetText() string {
+func (x *SendFriendRequest) GetText() string {
 	if x != nil {
 		return x.Text
 	}
 	return ""
 }
 
-func (x *AskFriendRequest) GetAnswers() []string {
+func (x *SendFriendRequest) GetAnswers() []string {
 	if x != nil {
 		return x.Answers
 	}
 	return nil
 }
 
-type AskFriendResponse struct {
+type SendFriendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
 	// refuses further ones (too_large).
@@ -526,20 +526,20 @@ type AskFriendResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AskFriendResponse) Reset() {
-	*x = AskFriendResponse{}
+func (x *SendFriendResponse) Reset() {
+	*x = SendFriendResponse{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AskFriendResponse) String() string {
+func (x *SendFriendResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AskFriendResponse) ProtoMessage() {}
+func (*SendFriendResponse) ProtoMessage() {}
 
-func (x *AskFriendResponse) ProtoReflect() protoreflect.Message {
+func (x *SendFriendResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -551,12 +551,12 @@ func (x *AskFriendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AskFriendResponse.ProtoReflect.Descriptor instead.
-func (*AskFriendResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SendFriendResponse.ProtoReflect.Descriptor instead.
+func (*SendFriendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *AskFriendResponse) GetWrong() bool {
+func (x *SendFriendResponse) GetWrong() bool {
 	if x != nil {
 		return x.Wrong
 	}
@@ -1227,7 +1227,7 @@ func (x *ListFriendRequestsResponse) GetCursor() string {
 	return ""
 }
 
-type KnockFriendRequest struct {
+type ApplyFriendRulesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Answers       []string               `protobuf:"bytes,2,rep,name=answers,proto3" json:"answers,omitempty"`
@@ -1236,20 +1236,20 @@ type KnockFriendRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KnockFriendRequest) Reset() {
-	*x = KnockFriendRequest{}
+func (x *ApplyFriendRulesRequest) Reset() {
+	*x = ApplyFriendRulesRequest{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KnockFriendRequest) String() string {
+func (x *ApplyFriendRulesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KnockFriendRequest) ProtoMessage() {}
+func (*ApplyFriendRulesRequest) ProtoMessage() {}
 
-func (x *KnockFriendRequest) ProtoReflect() protoreflect.Message {
+func (x *ApplyFriendRulesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1261,57 +1261,57 @@ func (x *KnockFriendRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KnockFriendRequest.ProtoReflect.Descriptor instead.
-func (*KnockFriendRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyFriendRulesRequest.ProtoReflect.Descriptor instead.
+func (*ApplyFriendRulesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *KnockFriendRequest) GetUserId() string {
+func (x *ApplyFriendRulesRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *KnockFriendRequest) GetAnswers() []string {
+func (x *ApplyFriendRulesRequest) GetAnswers() []string {
 	if x != nil {
 		return x.Answers
 	}
 	return nil
 }
 
-func (x *KnockFriendRequest) GetMinor() bool {
+func (x *ApplyFriendRulesRequest) GetMinor() bool {
 	if x != nil {
 		return x.Minor
 	}
 	return false
 }
 
-type KnockFriendResponse struct {
+type ApplyFriendRulesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`       // An answer is wrong.
-	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"`       // They become friends at once.
-	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"`       // The person reads the answers.
-	Wordless      bool                   `protobuf:"varint,4,opt,name=wordless,proto3" json:"wordless,omitempty"` // The caller may not write to the person, so the request arrives without its text.
-	Unheard       bool                   `protobuf:"varint,5,opt,name=unheard,proto3" json:"unheard,omitempty"`   // It does not arrive at all: the caller is an adult, and a stranger to a minor.
+	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`                                // An answer is wrong.
+	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"`                                // They become friends at once.
+	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"`                                // The person reads the answers.
+	WithoutText   bool                   `protobuf:"varint,4,opt,name=without_text,json=withoutText,proto3" json:"without_text,omitempty"` // The caller may not write to the person, so the request arrives without its text.
+	Unheard       bool                   `protobuf:"varint,5,opt,name=unheard,proto3" json:"unheard,omitempty"`                            // It does not arrive at all: the caller is an adult, and a stranger to a minor.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KnockFriendResponse) Reset() {
-	*x = KnockFriendResponse{}
+func (x *ApplyFriendRulesResponse) Reset() {
+	*x = ApplyFriendRulesResponse{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KnockFriendResponse) String() string {
+func (x *ApplyFriendRulesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KnockFriendResponse) ProtoMessage() {}
+func (*ApplyFriendRulesResponse) ProtoMessage() {}
 
-func (x *KnockFriendResponse) ProtoReflect() protoreflect.Message {
+func (x *ApplyFriendRulesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1323,40 +1323,40 @@ func (x *KnockFriendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KnockFriendResponse.ProtoReflect.Descriptor instead.
-func (*KnockFriendResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyFriendRulesResponse.ProtoReflect.Descriptor instead.
+func (*ApplyFriendRulesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *KnockFriendResponse) GetWrong() bool {
+func (x *ApplyFriendRulesResponse) GetWrong() bool {
 	if x != nil {
 		return x.Wrong
 	}
 	return false
 }
 
-func (x *KnockFriendResponse) GetJoins() bool {
+func (x *ApplyFriendRulesResponse) GetJoins() bool {
 	if x != nil {
 		return x.Joins
 	}
 	return false
 }
 
-func (x *KnockFriendResponse) GetReads() bool {
+func (x *ApplyFriendRulesResponse) GetReads() bool {
 	if x != nil {
 		return x.Reads
 	}
 	return false
 }
 
-func (x *KnockFriendResponse) GetWordless() bool {
+func (x *ApplyFriendRulesResponse) GetWithoutText() bool {
 	if x != nil {
-		return x.Wordless
+		return x.WithoutText
 	}
 	return false
 }
 
-func (x *KnockFriendResponse) GetUnheard() bool {
+func (x *ApplyFriendRulesResponse) GetUnheard() bool {
 	if x != nil {
 		return x.Unheard
 	}
@@ -1467,7 +1467,7 @@ func (*DecideFriendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{24}
 }
 
-type FriendToldRequest struct {
+type SyncFriendStateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The user who is told.
 	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
@@ -1478,20 +1478,20 @@ type FriendToldRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FriendToldRequest) Reset() {
-	*x = FriendToldRequest{}
+func (x *SyncFriendStateRequest) Reset() {
+	*x = SyncFriendStateRequest{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FriendToldRequest) String() string {
+func (x *SyncFriendStateRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FriendToldRequest) ProtoMessage() {}
+func (*SyncFriendStateRequest) ProtoMessage() {}
 
-func (x *FriendToldRequest) ProtoReflect() protoreflect.Message {
+func (x *SyncFriendStateRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1503,66 +1503,66 @@ func (x *FriendToldRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FriendToldRequest.ProtoReflect.Descriptor instead.
-func (*FriendToldRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncFriendStateRequest.ProtoReflect.Descriptor instead.
+func (*SyncFriendStateRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *FriendToldRequest) GetUserId() string {
+func (x *SyncFriendStateRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *FriendToldRequest) GetOtherId() string {
+func (x *SyncFriendStateRequest) GetOtherId() string {
 	if x != nil {
 		return x.OtherId
 	}
 	return ""
 }
 
-func (x *FriendToldRequest) GetState() FriendChanged_State {
+func (x *SyncFriendStateRequest) GetState() FriendChanged_State {
 	if x != nil {
 		return x.State
 	}
 	return FriendChanged_STATE_UNSPECIFIED
 }
 
-func (x *FriendToldRequest) GetRequest() *PendingFriend {
+func (x *SyncFriendStateRequest) GetRequest() *PendingFriend {
 	if x != nil {
 		return x.Request
 	}
 	return nil
 }
 
-func (x *FriendToldRequest) GetErased() bool {
+func (x *SyncFriendStateRequest) GetErased() bool {
 	if x != nil {
 		return x.Erased
 	}
 	return false
 }
 
-type FriendToldResponse struct {
+type SyncFriendStateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FriendToldResponse) Reset() {
-	*x = FriendToldResponse{}
+func (x *SyncFriendStateResponse) Reset() {
+	*x = SyncFriendStateResponse{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FriendToldResponse) String() string {
+func (x *SyncFriendStateResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FriendToldResponse) ProtoMessage() {}
+func (*SyncFriendStateResponse) ProtoMessage() {}
 
-func (x *FriendToldResponse) ProtoReflect() protoreflect.Message {
+func (x *SyncFriendStateResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1574,8 +1574,8 @@ func (x *FriendToldResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FriendToldResponse.ProtoReflect.Descriptor instead.
-func (*FriendToldResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncFriendStateResponse.ProtoReflect.Descriptor instead.
+func (*SyncFriendStateResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{26}
 }
 
@@ -1667,27 +1667,27 @@ func (*ReviewFriendsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{28}
 }
 
-type EndFriendRequest struct {
+type ExpireFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number; 0: earlier attempts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndFriendRequest) Reset() {
-	*x = EndFriendRequest{}
+func (x *ExpireFriendRequest) Reset() {
+	*x = ExpireFriendRequest{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndFriendRequest) String() string {
+func (x *ExpireFriendRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndFriendRequest) ProtoMessage() {}
+func (*ExpireFriendRequest) ProtoMessage() {}
 
-func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireFriendRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1699,38 +1699,38 @@ func (x *EndFriendRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndFriendRequest.ProtoReflect.Descriptor instead.
-func (*EndFriendRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireFriendRequest.ProtoReflect.Descriptor instead.
+func (*ExpireFriendRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *EndFriendRequest) GetUser() uint64 {
+func (x *ExpireFriendRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type EndFriendResponse struct {
+type ExpireFriendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndFriendResponse) Reset() {
-	*x = EndFriendResponse{}
+func (x *ExpireFriendResponse) Reset() {
+	*x = ExpireFriendResponse{}
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndFriendResponse) String() string {
+func (x *ExpireFriendResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndFriendResponse) ProtoMessage() {}
+func (*ExpireFriendResponse) ProtoMessage() {}
 
-func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireFriendResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_friends_friends_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1742,8 +1742,8 @@ func (x *EndFriendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndFriendResponse.ProtoReflect.Descriptor instead.
-func (*EndFriendResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireFriendResponse.ProtoReflect.Descriptor instead.
+func (*ExpireFriendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
 }
 
@@ -2281,14 +2281,14 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x0eFriendQuestion\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\"\x18\n" +
-	"\x16SetFriendRulesResponse\"x\n" +
-	"\x10AskFriendRequest\x12\x1d\n" +
+	"\x16SetFriendRulesResponse\"y\n" +
+	"\x11SendFriendRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
-	"\aanswers\x18\x04 \x03(\tR\aanswers\")\n" +
-	"\x11AskFriendResponse\x12\x14\n" +
+	"\aanswers\x18\x04 \x03(\tR\aanswers\"*\n" +
+	"\x12SendFriendResponse\x12\x14\n" +
 	"\x05wrong\x18\x01 \x01(\bR\x05wrong\"M\n" +
 	"\x13AcceptFriendRequest\x12\x1d\n" +
 	"\n" +
@@ -2328,16 +2328,16 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"h\n" +
 	"\x1aListFriendRequestsResponse\x122\n" +
 	"\brequests\x18\x01 \x03(\v2\x16.kith.v1.PendingFriendR\brequests\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"]\n" +
-	"\x12KnockFriendRequest\x12\x17\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"b\n" +
+	"\x17ApplyFriendRulesRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\aanswers\x18\x02 \x03(\tR\aanswers\x12\x14\n" +
-	"\x05minor\x18\x03 \x01(\bR\x05minor\"\x8d\x01\n" +
-	"\x13KnockFriendResponse\x12\x14\n" +
+	"\x05minor\x18\x03 \x01(\bR\x05minor\"\x99\x01\n" +
+	"\x18ApplyFriendRulesResponse\x12\x14\n" +
 	"\x05wrong\x18\x01 \x01(\bR\x05wrong\x12\x14\n" +
 	"\x05joins\x18\x02 \x01(\bR\x05joins\x12\x14\n" +
-	"\x05reads\x18\x03 \x01(\bR\x05reads\x12\x1a\n" +
-	"\bwordless\x18\x04 \x01(\bR\bwordless\x12\x18\n" +
+	"\x05reads\x18\x03 \x01(\bR\x05reads\x12!\n" +
+	"\fwithout_text\x18\x04 \x01(\bR\vwithoutText\x12\x18\n" +
 	"\aunheard\x18\x05 \x01(\bR\aunheard\"\xb5\x02\n" +
 	"\x13DecideFriendRequest\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x14\n" +
@@ -2356,21 +2356,21 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06REMOVE\x10\x06\x12\t\n" +
 	"\x05BLOCK\x10\a\x12\v\n" +
 	"\aUNBLOCK\x10\b\"\x16\n" +
-	"\x14DecideFriendResponse\"\xc5\x01\n" +
-	"\x11FriendToldRequest\x12\x17\n" +
+	"\x14DecideFriendResponse\"\xca\x01\n" +
+	"\x16SyncFriendStateRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
 	"\bother_id\x18\x02 \x01(\tR\aotherId\x122\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1c.kith.v1.FriendChanged.StateR\x05state\x120\n" +
 	"\arequest\x18\x04 \x01(\v2\x16.kith.v1.PendingFriendR\arequest\x12\x16\n" +
-	"\x06erased\x18\x05 \x01(\bR\x06erased\"\x14\n" +
-	"\x12FriendToldResponse\"T\n" +
+	"\x06erased\x18\x05 \x01(\bR\x06erased\"\x19\n" +
+	"\x17SyncFriendStateResponse\"T\n" +
 	"\x14ReviewFriendsRequest\x12\x18\n" +
 	"\afriends\x18\x02 \x01(\bR\afriends\x12\x16\n" +
 	"\x06cursor\x18\x04 \x01(\tR\x06cursorJ\x04\b\x01\x10\x02J\x04\b\x03\x10\x04\"\x17\n" +
-	"\x15ReviewFriendsResponse\"&\n" +
-	"\x10EndFriendRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"\x13\n" +
-	"\x11EndFriendResponse\"\xbd\x01\n" +
+	"\x15ReviewFriendsResponse\")\n" +
+	"\x13ExpireFriendRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x16\n" +
+	"\x14ExpireFriendResponse\"\xbd\x01\n" +
 	"\rFriendChanged\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.kith.v1.FriendChanged.StateR\x05state\"R\n" +
@@ -2421,12 +2421,13 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\xee\t\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\xa6\n" +
+	"\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12W\n" +
 	"\bSetRules\x12\x1e.kith.v1.SetFriendRulesRequest\x1a\x1f.kith.v1.SetFriendRulesResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12F\n" +
-	"\x03Ask\x12\x19.kith.v1.AskFriendRequest\x1a\x1a.kith.v1.AskFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12O\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12P\n" +
+	"\vSendRequest\x12\x1a.kith.v1.SendFriendRequest\x1a\x1b.kith.v1.SendFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12O\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptFriendRequest\x1a\x1d.kith.v1.AcceptFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12T\n" +
 	"\aDecline\x12\x1d.kith.v1.DeclineFriendRequest\x1a\x1e.kith.v1.DeclineFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12W\n" +
@@ -2436,14 +2437,15 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12F\n" +
 	"\x03Tag\x12\x19.kith.v1.TagFriendRequest\x1a\x1a.kith.v1.TagFriendResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListFriendsRequest\x1a\x1c.kith.v1.ListFriendsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
-	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
-	"\x05Knock\x12\x1b.kith.v1.KnockFriendRequest\x1a\x1c.kith.v1.KnockFriendResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\bRequests\x12\".kith.v1.ListFriendRequestsRequest\x1a#.kith.v1.ListFriendRequestsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12i\n" +
+	"\n" +
+	"ApplyRules\x12 .kith.v1.ApplyFriendRulesRequest\x1a!.kith.v1.ApplyFriendRulesResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06Decide\x12\x1c.kith.v1.DecideFriendRequest\x1a\x1d.kith.v1.DecideFriendResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12K\n" +
-	"\x04Told\x12\x1a.kith.v1.FriendToldRequest\x1a\x1b.kith.v1.FriendToldResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Z\n" +
+	"\tSyncState\x12\x1f.kith.v1.SyncFriendStateRequest\x1a .kith.v1.SyncFriendStateResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
-	"\x06Review\x12\x1d.kith.v1.ReviewFriendsRequest\x1a\x1e.kith.v1.ReviewFriendsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12H\n" +
-	"\x03End\x12\x19.kith.v1.EndFriendRequest\x1a\x1a.kith.v1.EndFriendResponse\"\n" +
+	"\x06Review\x12\x1d.kith.v1.ReviewFriendsRequest\x1a\x1e.kith.v1.ReviewFriendsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12X\n" +
+	"\rExpireRequest\x12\x1c.kith.v1.ExpireFriendRequest\x1a\x1d.kith.v1.ExpireFriendResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -2469,8 +2471,8 @@ var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(*SetFriendRulesRequest)(nil),      // 5: kith.v1.SetFriendRulesRequest
 	(*FriendQuestion)(nil),             // 6: kith.v1.FriendQuestion
 	(*SetFriendRulesResponse)(nil),     // 7: kith.v1.SetFriendRulesResponse
-	(*AskFriendRequest)(nil),           // 8: kith.v1.AskFriendRequest
-	(*AskFriendResponse)(nil),          // 9: kith.v1.AskFriendResponse
+	(*SendFriendRequest)(nil),          // 8: kith.v1.SendFriendRequest
+	(*SendFriendResponse)(nil),         // 9: kith.v1.SendFriendResponse
 	(*AcceptFriendRequest)(nil),        // 10: kith.v1.AcceptFriendRequest
 	(*AcceptFriendResponse)(nil),       // 11: kith.v1.AcceptFriendResponse
 	(*DeclineFriendRequest)(nil),       // 12: kith.v1.DeclineFriendRequest
@@ -2485,16 +2487,16 @@ var file_actors_feature_friends_friends_proto_goTypes = []any{
 	(*ListFriendsResponse)(nil),        // 21: kith.v1.ListFriendsResponse
 	(*ListFriendRequestsRequest)(nil),  // 22: kith.v1.ListFriendRequestsRequest
 	(*ListFriendRequestsResponse)(nil), // 23: kith.v1.ListFriendRequestsResponse
-	(*KnockFriendRequest)(nil),         // 24: kith.v1.KnockFriendRequest
-	(*KnockFriendResponse)(nil),        // 25: kith.v1.KnockFriendResponse
+	(*ApplyFriendRulesRequest)(nil),    // 24: kith.v1.ApplyFriendRulesRequest
+	(*ApplyFriendRulesResponse)(nil),   // 25: kith.v1.ApplyFriendRulesResponse
 	(*DecideFriendRequest)(nil),        // 26: kith.v1.DecideFriendRequest
 	(*DecideFriendResponse)(nil),       // 27: kith.v1.DecideFriendResponse
-	(*FriendToldRequest)(nil),          // 28: kith.v1.FriendToldRequest
-	(*FriendToldResponse)(nil),         // 29: kith.v1.FriendToldResponse
+	(*SyncFriendStateRequest)(nil),     // 28: kith.v1.SyncFriendStateRequest
+	(*SyncFriendStateResponse)(nil),    // 29: kith.v1.SyncFriendStateResponse
 	(*ReviewFriendsRequest)(nil),       // 30: kith.v1.ReviewFriendsRequest
 	(*ReviewFriendsResponse)(nil),      // 31: kith.v1.ReviewFriendsResponse
-	(*EndFriendRequest)(nil),           // 32: kith.v1.EndFriendRequest
-	(*EndFriendResponse)(nil),          // 33: kith.v1.EndFriendResponse
+	(*ExpireFriendRequest)(nil),        // 32: kith.v1.ExpireFriendRequest
+	(*ExpireFriendResponse)(nil),       // 33: kith.v1.ExpireFriendResponse
 	(*FriendChanged)(nil),              // 34: kith.v1.FriendChanged
 	(*FriendRulesChanged)(nil),         // 35: kith.v1.FriendRulesChanged
 	(*FriendTagged)(nil),               // 36: kith.v1.FriendTagged
@@ -2514,15 +2516,15 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	38, // 4: kith.v1.ListFriendRequestsResponse.requests:type_name -> kith.v1.PendingFriend
 	0,  // 5: kith.v1.DecideFriendRequest.decision:type_name -> kith.v1.DecideFriendRequest.Decision
 	38, // 6: kith.v1.DecideFriendRequest.request:type_name -> kith.v1.PendingFriend
-	1,  // 7: kith.v1.FriendToldRequest.state:type_name -> kith.v1.FriendChanged.State
-	38, // 8: kith.v1.FriendToldRequest.request:type_name -> kith.v1.PendingFriend
+	1,  // 7: kith.v1.SyncFriendStateRequest.state:type_name -> kith.v1.FriendChanged.State
+	38, // 8: kith.v1.SyncFriendStateRequest.request:type_name -> kith.v1.PendingFriend
 	1,  // 9: kith.v1.FriendChanged.state:type_name -> kith.v1.FriendChanged.State
 	2,  // 10: kith.v1.FriendRules.rule:type_name -> kith.v1.FriendRules.Rule
 	41, // 11: kith.v1.FriendRules.questions:type_name -> kith.v1.FriendRules.Question
 	42, // 12: kith.v1.FriendAttempts.attempts:type_name -> kith.v1.FriendAttempts.Attempt
 	3,  // 13: kith.v1.Friends.Rules:input_type -> kith.v1.FriendRulesRequest
 	5,  // 14: kith.v1.Friends.SetRules:input_type -> kith.v1.SetFriendRulesRequest
-	8,  // 15: kith.v1.Friends.Ask:input_type -> kith.v1.AskFriendRequest
+	8,  // 15: kith.v1.Friends.SendRequest:input_type -> kith.v1.SendFriendRequest
 	10, // 16: kith.v1.Friends.Accept:input_type -> kith.v1.AcceptFriendRequest
 	12, // 17: kith.v1.Friends.Decline:input_type -> kith.v1.DeclineFriendRequest
 	14, // 18: kith.v1.Friends.Withdraw:input_type -> kith.v1.WithdrawFriendRequest
@@ -2530,14 +2532,14 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	18, // 20: kith.v1.Friends.Tag:input_type -> kith.v1.TagFriendRequest
 	20, // 21: kith.v1.Friends.List:input_type -> kith.v1.ListFriendsRequest
 	22, // 22: kith.v1.Friends.Requests:input_type -> kith.v1.ListFriendRequestsRequest
-	24, // 23: kith.v1.Friends.Knock:input_type -> kith.v1.KnockFriendRequest
+	24, // 23: kith.v1.Friends.ApplyRules:input_type -> kith.v1.ApplyFriendRulesRequest
 	26, // 24: kith.v1.Friends.Decide:input_type -> kith.v1.DecideFriendRequest
-	28, // 25: kith.v1.Friends.Told:input_type -> kith.v1.FriendToldRequest
+	28, // 25: kith.v1.Friends.SyncState:input_type -> kith.v1.SyncFriendStateRequest
 	30, // 26: kith.v1.Friends.Review:input_type -> kith.v1.ReviewFriendsRequest
-	32, // 27: kith.v1.Friends.End:input_type -> kith.v1.EndFriendRequest
+	32, // 27: kith.v1.Friends.ExpireRequest:input_type -> kith.v1.ExpireFriendRequest
 	4,  // 28: kith.v1.Friends.Rules:output_type -> kith.v1.FriendRulesResponse
 	7,  // 29: kith.v1.Friends.SetRules:output_type -> kith.v1.SetFriendRulesResponse
-	9,  // 30: kith.v1.Friends.Ask:output_type -> kith.v1.AskFriendResponse
+	9,  // 30: kith.v1.Friends.SendRequest:output_type -> kith.v1.SendFriendResponse
 	11, // 31: kith.v1.Friends.Accept:output_type -> kith.v1.AcceptFriendResponse
 	13, // 32: kith.v1.Friends.Decline:output_type -> kith.v1.DeclineFriendResponse
 	15, // 33: kith.v1.Friends.Withdraw:output_type -> kith.v1.WithdrawFriendResponse
@@ -2545,11 +2547,11 @@ var file_actors_feature_friends_friends_proto_depIdxs = []int32{
 	19, // 35: kith.v1.Friends.Tag:output_type -> kith.v1.TagFriendResponse
 	21, // 36: kith.v1.Friends.List:output_type -> kith.v1.ListFriendsResponse
 	23, // 37: kith.v1.Friends.Requests:output_type -> kith.v1.ListFriendRequestsResponse
-	25, // 38: kith.v1.Friends.Knock:output_type -> kith.v1.KnockFriendResponse
+	25, // 38: kith.v1.Friends.ApplyRules:output_type -> kith.v1.ApplyFriendRulesResponse
 	27, // 39: kith.v1.Friends.Decide:output_type -> kith.v1.DecideFriendResponse
-	29, // 40: kith.v1.Friends.Told:output_type -> kith.v1.FriendToldResponse
+	29, // 40: kith.v1.Friends.SyncState:output_type -> kith.v1.SyncFriendStateResponse
 	31, // 41: kith.v1.Friends.Review:output_type -> kith.v1.ReviewFriendsResponse
-	33, // 42: kith.v1.Friends.End:output_type -> kith.v1.EndFriendResponse
+	33, // 42: kith.v1.Friends.ExpireRequest:output_type -> kith.v1.ExpireFriendResponse
 	28, // [28:43] is the sub-list for method output_type
 	13, // [13:28] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name

@@ -51,21 +51,23 @@ func (m *SetFriendRulesResponse) CloneVT() *SetFriendRulesResponse {
 	return ProtoClone(m).(*SetFriendRulesResponse)
 }
 
-func (m *AskFriendRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AskFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AskFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SendFriendRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SendFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SendFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AskFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AskFriendRequest) CloneVT() *AskFriendRequest { return ProtoClone(m).(*AskFriendRequest) }
+func (m *SendFriendRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *SendFriendRequest) CloneVT() *SendFriendRequest { return ProtoClone(m).(*SendFriendRequest) }
 
-func (m *AskFriendResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AskFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AskFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SendFriendResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SendFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SendFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AskFriendResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *AskFriendResponse) CloneVT() *AskFriendResponse { return ProtoClone(m).(*AskFriendResponse) }
+func (m *SendFriendResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SendFriendResponse) CloneVT() *SendFriendResponse {
+	return ProtoClone(m).(*SendFriendResponse)
+}
 
 func (m *AcceptFriendRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *AcceptFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -203,24 +205,24 @@ func (m *ListFriendRequestsResponse) CloneVT() *ListFriendRequestsResponse {
 	return ProtoClone(m).(*ListFriendRequestsResponse)
 }
 
-func (m *KnockFriendRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *KnockFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KnockFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ApplyFriendRulesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyFriendRulesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyFriendRulesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KnockFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KnockFriendRequest) CloneVT() *KnockFriendRequest {
-	return ProtoClone(m).(*KnockFriendRequest)
+func (m *ApplyFriendRulesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyFriendRulesRequest) CloneVT() *ApplyFriendRulesRequest {
+	return ProtoClone(m).(*ApplyFriendRulesRequest)
 }
 
-func (m *KnockFriendResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *KnockFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KnockFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ApplyFriendRulesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyFriendRulesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyFriendRulesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KnockFriendResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KnockFriendResponse) CloneVT() *KnockFriendResponse {
-	return ProtoClone(m).(*KnockFriendResponse)
+func (m *ApplyFriendRulesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyFriendRulesResponse) CloneVT() *ApplyFriendRulesResponse {
+	return ProtoClone(m).(*ApplyFriendRulesResponse)
 }
 
 func (m *DecideFriendRequest) SizeVT() int                { return ProtoSize(m) }
@@ -243,22 +245,24 @@ func (m *DecideFriendResponse) CloneVT() *DecideFriendResponse {
 	return ProtoClone(m).(*DecideFriendResponse)
 }
 
-func (m *FriendToldRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FriendToldRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FriendToldRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncFriendStateRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncFriendStateRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncFriendStateRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FriendToldRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *FriendToldRequest) CloneVT() *FriendToldRequest { return ProtoClone(m).(*FriendToldRequest) }
+func (m *SyncFriendStateRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncFriendStateRequest) CloneVT() *SyncFriendStateRequest {
+	return ProtoClone(m).(*SyncFriendStateRequest)
+}
 
-func (m *FriendToldResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FriendToldResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FriendToldResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncFriendStateResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncFriendStateResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncFriendStateResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FriendToldResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FriendToldResponse) CloneVT() *FriendToldResponse {
-	return ProtoClone(m).(*FriendToldResponse)
+func (m *SyncFriendStateResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncFriendStateResponse) CloneVT() *SyncFriendStateResponse {
+	return ProtoClone(m).(*SyncFriendStateResponse)
 }
 
 func (m *ReviewFriendsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -281,21 +285,25 @@ func (m *ReviewFriendsResponse) CloneVT() *ReviewFriendsResponse {
 	return ProtoClone(m).(*ReviewFriendsResponse)
 }
 
-func (m *EndFriendRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *EndFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireFriendRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireFriendRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireFriendRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndFriendRequest) CloneVT() *EndFriendRequest { return ProtoClone(m).(*EndFriendRequest) }
+func (m *ExpireFriendRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireFriendRequest) CloneVT() *ExpireFriendRequest {
+	return ProtoClone(m).(*ExpireFriendRequest)
+}
 
-func (m *EndFriendResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *EndFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireFriendResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireFriendResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireFriendResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndFriendResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *EndFriendResponse) CloneVT() *EndFriendResponse { return ProtoClone(m).(*EndFriendResponse) }
+func (m *ExpireFriendResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireFriendResponse) CloneVT() *ExpireFriendResponse {
+	return ProtoClone(m).(*ExpireFriendResponse)
+}
 
 func (m *FriendChanged) SizeVT() int                                  { return ProtoSize(m) }
 func (m *FriendChanged) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

@@ -2643,7 +2643,7 @@ func (*DissolveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
-type VouchRequest struct {
+type MembersToInviteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -2651,20 +2651,20 @@ type VouchRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *VouchRequest) Reset() {
-	*x = VouchRequest{}
+func (x *MembersToInviteRequest) Reset() {
+	*x = MembersToInviteRequest{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *VouchRequest) String() string {
+func (x *MembersToInviteRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*VouchRequest) ProtoMessage() {}
+func (*MembersToInviteRequest) ProtoMessage() {}
 
-func (x *VouchRequest) ProtoReflect() protoreflect.Message {
+func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2676,26 +2676,26 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
-func (*VouchRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembersToInviteRequest.ProtoReflect.Descriptor instead.
+func (*MembersToInviteRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
-func (x *VouchRequest) GetConversationId() uint64 {
+func (x *MembersToInviteRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *VouchRequest) GetCursor() string {
+func (x *MembersToInviteRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-type VouchResponse struct {
+type MembersToInviteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`         // Empty: this is the last page.
@@ -2704,20 +2704,20 @@ type VouchResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *VouchResponse) Reset() {
-	*x = VouchResponse{}
+func (x *MembersToInviteResponse) Reset() {
+	*x = MembersToInviteResponse{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *VouchResponse) String() string {
+func (x *MembersToInviteResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*VouchResponse) ProtoMessage() {}
+func (*MembersToInviteResponse) ProtoMessage() {}
 
-func (x *VouchResponse) ProtoReflect() protoreflect.Message {
+func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2729,26 +2729,26 @@ func (x *VouchResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use VouchResponse.ProtoReflect.Descriptor instead.
-func (*VouchResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembersToInviteResponse.ProtoReflect.Descriptor instead.
+func (*MembersToInviteResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
-func (x *VouchResponse) GetUserIds() []string {
+func (x *MembersToInviteResponse) GetUserIds() []string {
 	if x != nil {
 		return x.UserIds
 	}
 	return nil
 }
 
-func (x *VouchResponse) GetCursor() string {
+func (x *MembersToInviteResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *VouchResponse) GetAcquainted() []string {
+func (x *MembersToInviteResponse) GetAcquainted() []string {
 	if x != nil {
 		return x.Acquainted
 	}
@@ -3027,27 +3027,27 @@ func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
-type WithdrawMinorRequest struct {
+type RemoveMinorRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WithdrawMinorRequest) Reset() {
-	*x = WithdrawMinorRequest{}
+func (x *RemoveMinorRequest) Reset() {
+	*x = RemoveMinorRequest{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WithdrawMinorRequest) String() string {
+func (x *RemoveMinorRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WithdrawMinorRequest) ProtoMessage() {}
+func (*RemoveMinorRequest) ProtoMessage() {}
 
-func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
+func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3059,38 +3059,38 @@ func (x *WithdrawMinorRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WithdrawMinorRequest.ProtoReflect.Descriptor instead.
-func (*WithdrawMinorRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveMinorRequest.ProtoReflect.Descriptor instead.
+func (*RemoveMinorRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
-func (x *WithdrawMinorRequest) GetUserId() string {
+func (x *RemoveMinorRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type WithdrawMinorResponse struct {
+type RemoveMinorResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WithdrawMinorResponse) Reset() {
-	*x = WithdrawMinorResponse{}
+func (x *RemoveMinorResponse) Reset() {
+	*x = RemoveMinorResponse{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WithdrawMinorResponse) String() string {
+func (x *RemoveMinorResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WithdrawMinorResponse) ProtoMessage() {}
+func (*RemoveMinorResponse) ProtoMessage() {}
 
-func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
+func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3102,12 +3102,12 @@ func (x *WithdrawMinorResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WithdrawMinorResponse.ProtoReflect.Descriptor instead.
-func (*WithdrawMinorResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveMinorResponse.ProtoReflect.Descriptor instead.
+func (*RemoveMinorResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
-type TakeOutRequest struct {
+type EvictRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
 	Expelled      bool                   `protobuf:"varint,2,opt,name=expelled,proto3" json:"expelled,omitempty"`
@@ -3115,20 +3115,20 @@ type TakeOutRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeOutRequest) Reset() {
-	*x = TakeOutRequest{}
+func (x *EvictRequest) Reset() {
+	*x = EvictRequest{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeOutRequest) String() string {
+func (x *EvictRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeOutRequest) ProtoMessage() {}
+func (*EvictRequest) ProtoMessage() {}
 
-func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
+func (x *EvictRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3140,45 +3140,45 @@ func (x *TakeOutRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeOutRequest.ProtoReflect.Descriptor instead.
-func (*TakeOutRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use EvictRequest.ProtoReflect.Descriptor instead.
+func (*EvictRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
-func (x *TakeOutRequest) GetUser() uint64 {
+func (x *EvictRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-func (x *TakeOutRequest) GetExpelled() bool {
+func (x *EvictRequest) GetExpelled() bool {
 	if x != nil {
 		return x.Expelled
 	}
 	return false
 }
 
-type TakeOutResponse struct {
+type EvictResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeOutResponse) Reset() {
-	*x = TakeOutResponse{}
+func (x *EvictResponse) Reset() {
+	*x = EvictResponse{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeOutResponse) String() string {
+func (x *EvictResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeOutResponse) ProtoMessage() {}
+func (*EvictResponse) ProtoMessage() {}
 
-func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
+func (x *EvictResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3190,8 +3190,8 @@ func (x *TakeOutResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeOutResponse.ProtoReflect.Descriptor instead.
-func (*TakeOutResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use EvictResponse.ProtoReflect.Descriptor instead.
+func (*EvictResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
@@ -4084,28 +4084,28 @@ func (x *Adder) GetCountsUntil() int64 {
 	return 0
 }
 
-// GroupRations has the time of the ration of all whom the user has not chosen: see user.Ration.
-type GroupRations struct {
+// GroupAddQuota has the time of the ration of all whom the user has not chosen: see user.Ration.
+type GroupAddQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AddedUntil    int64                  `protobuf:"varint,2,opt,name=added_until,json=addedUntil,proto3" json:"added_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GroupRations) Reset() {
-	*x = GroupRations{}
+func (x *GroupAddQuota) Reset() {
+	*x = GroupAddQuota{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GroupRations) String() string {
+func (x *GroupAddQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GroupRations) ProtoMessage() {}
+func (*GroupAddQuota) ProtoMessage() {}
 
-func (x *GroupRations) ProtoReflect() protoreflect.Message {
+func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4117,40 +4117,40 @@ func (x *GroupRations) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GroupRations.ProtoReflect.Descriptor instead.
-func (*GroupRations) Descriptor() ([]byte, []int) {
+// Deprecated: Use GroupAddQuota.ProtoReflect.Descriptor instead.
+func (*GroupAddQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
-func (x *GroupRations) GetAddedUntil() int64 {
+func (x *GroupAddQuota) GetAddedUntil() int64 {
 	if x != nil {
 		return x.AddedUntil
 	}
 	return 0
 }
 
-// ChannelRation counts the invitations to a channel, and limits those who may not see its members: see user.Ration.
-type ChannelRation struct {
+// ChannelInviteQuota counts the invitations to a channel, and limits those who may not see its members: see user.Ration.
+type ChannelInviteQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ChannelRation) Reset() {
-	*x = ChannelRation{}
+func (x *ChannelInviteQuota) Reset() {
+	*x = ChannelInviteQuota{}
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ChannelRation) String() string {
+func (x *ChannelInviteQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ChannelRation) ProtoMessage() {}
+func (*ChannelInviteQuota) ProtoMessage() {}
 
-func (x *ChannelRation) ProtoReflect() protoreflect.Message {
+func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4162,12 +4162,12 @@ func (x *ChannelRation) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ChannelRation.ProtoReflect.Descriptor instead.
-func (*ChannelRation) Descriptor() ([]byte, []int) {
+// Deprecated: Use ChannelInviteQuota.ProtoReflect.Descriptor instead.
+func (*ChannelInviteQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
-func (x *ChannelRation) GetCountsUntil() int64 {
+func (x *ChannelInviteQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -4365,11 +4365,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x12\n" +
-	"\x10DissolveResponse\"U\n" +
-	"\fVouchRequest\x12'\n" +
+	"\x10DissolveResponse\"_\n" +
+	"\x16MembersToInviteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursorJ\x04\b\x02\x10\x03\"b\n" +
-	"\rVouchResponse\x12\x19\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursorJ\x04\b\x02\x10\x03\"l\n" +
+	"\x17MembersToInviteResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1e\n" +
 	"\n" +
@@ -4387,14 +4387,14 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x11UndoAddingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\"\x14\n" +
-	"\x12UndoAddingResponse\"/\n" +
-	"\x14WithdrawMinorRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x17\n" +
-	"\x15WithdrawMinorResponse\"@\n" +
-	"\x0eTakeOutRequest\x12\x12\n" +
+	"\x12UndoAddingResponse\"-\n" +
+	"\x12RemoveMinorRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x15\n" +
+	"\x13RemoveMinorResponse\">\n" +
+	"\fEvictRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x1a\n" +
-	"\bexpelled\x18\x02 \x01(\bR\bexpelled\"\x11\n" +
-	"\x0fTakeOutResponse\"\x10\n" +
+	"\bexpelled\x18\x02 \x01(\bR\bexpelled\"\x0f\n" +
+	"\rEvictResponse\"\x10\n" +
 	"\x0eDisbandRequest\"\x11\n" +
 	"\x0fDisbandResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
@@ -4454,12 +4454,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xc0\x01\n" +
 	"\x05Adder\x12)\n" +
 	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12!\n" +
-	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"u\n" +
-	"\fGroupRations\x12\x1f\n" +
+	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"v\n" +
+	"\rGroupAddQuota\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:>\x9a\xb5\x18:\b6\x1a0to limit how often others add the user to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"~\n" +
-	"\rChannelRation\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:J\x9a\xb5\x18F\b7\x1a<to limit how many people the subscribers of a channel invite0\x03@\x01X\x012\xb2%\n" +
+	"addedUntil:>\x9a\xb5\x18:\b6\x1a0to limit how often others add the user to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x83\x01\n" +
+	"\x12ChannelInviteQuota\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:J\x9a\xb5\x18F\b7\x1a<to limit how many people the subscribers of a channel invite0\x03@\x01X\x012\xd4%\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4468,8 +4468,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
 	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12N\n" +
 	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12I\n" +
-	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
-	"\x04Void\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
+	"\aAddedBy\x12\x17.kith.v1.AddedByRequest\x1a\x18.kith.v1.AddedByResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
+	"\x0fVoidInvitations\x12\x1f.kith.v1.VoidInvitationsRequest\x1a .kith.v1.VoidInvitationsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12U\n" +
 	"\vInvitations\x12\x1b.kith.v1.InvitationsRequest\x1a\x1c.kith.v1.InvitationsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12m\n" +
 	"\aDecline\x12!.kith.v1.DeclineInvitationRequest\x1a\".kith.v1.DeclineInvitationResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12S\n" +
 	"\x05Leave\x12\x15.kith.v1.LeaveRequest\x1a\x16.kith.v1.LeaveResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12X\n" +
@@ -4505,8 +4505,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12_\n" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12W\n" +
-	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
-	"\x05Vouch\x12\x15.kith.v1.VouchRequest\x1a\x16.kith.v1.VouchResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12t\n" +
+	"\x0fMembersToInvite\x12\x1f.kith.v1.MembersToInviteRequest\x1a .kith.v1.MembersToInviteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
@@ -4518,9 +4518,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Q\n" +
 	"\n" +
 	"UndoAdding\x12\x1a.kith.v1.UndoAddingRequest\x1a\x1b.kith.v1.UndoAddingResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
-	"\bWithdraw\x12\x1d.kith.v1.WithdrawMinorRequest\x1a\x1e.kith.v1.WithdrawMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
-	"\aTakeOut\x12\x17.kith.v1.TakeOutRequest\x1a\x18.kith.v1.TakeOutResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12V\n" +
+	"\vRemoveMinor\x12\x1b.kith.v1.RemoveMinorRequest\x1a\x1c.kith.v1.RemoveMinorResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12D\n" +
+	"\x05Evict\x12\x15.kith.v1.EvictRequest\x1a\x16.kith.v1.EvictResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12J\n" +
 	"\aDisband\x12\x17.kith.v1.DisbandRequest\x1a\x18.kith.v1.DisbandResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
 	"\fDissolvePage\x12\x1c.kith.v1.DissolvePageRequest\x1a\x1d.kith.v1.DissolvePageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -4584,18 +4584,18 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*ChangeGroupResponse)(nil),         // 43: kith.v1.ChangeGroupResponse
 	(*DissolveRequest)(nil),             // 44: kith.v1.DissolveRequest
 	(*DissolveResponse)(nil),            // 45: kith.v1.DissolveResponse
-	(*VouchRequest)(nil),                // 46: kith.v1.VouchRequest
-	(*VouchResponse)(nil),               // 47: kith.v1.VouchResponse
+	(*MembersToInviteRequest)(nil),      // 46: kith.v1.MembersToInviteRequest
+	(*MembersToInviteResponse)(nil),     // 47: kith.v1.MembersToInviteResponse
 	(*ReviewJoinedRequest)(nil),         // 48: kith.v1.ReviewJoinedRequest
 	(*ReviewJoinedResponse)(nil),        // 49: kith.v1.ReviewJoinedResponse
 	(*ReviewAddedRequest)(nil),          // 50: kith.v1.ReviewAddedRequest
 	(*ReviewAddedResponse)(nil),         // 51: kith.v1.ReviewAddedResponse
 	(*UndoAddingRequest)(nil),           // 52: kith.v1.UndoAddingRequest
 	(*UndoAddingResponse)(nil),          // 53: kith.v1.UndoAddingResponse
-	(*WithdrawMinorRequest)(nil),        // 54: kith.v1.WithdrawMinorRequest
-	(*WithdrawMinorResponse)(nil),       // 55: kith.v1.WithdrawMinorResponse
-	(*TakeOutRequest)(nil),              // 56: kith.v1.TakeOutRequest
-	(*TakeOutResponse)(nil),             // 57: kith.v1.TakeOutResponse
+	(*RemoveMinorRequest)(nil),          // 54: kith.v1.RemoveMinorRequest
+	(*RemoveMinorResponse)(nil),         // 55: kith.v1.RemoveMinorResponse
+	(*EvictRequest)(nil),                // 56: kith.v1.EvictRequest
+	(*EvictResponse)(nil),               // 57: kith.v1.EvictResponse
 	(*DisbandRequest)(nil),              // 58: kith.v1.DisbandRequest
 	(*DisbandResponse)(nil),             // 59: kith.v1.DisbandResponse
 	(*DissolvePageRequest)(nil),         // 60: kith.v1.DissolvePageRequest
@@ -4614,8 +4614,8 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*InvitedPerson)(nil),               // 73: kith.v1.InvitedPerson
 	(*Invitation)(nil),                  // 74: kith.v1.Invitation
 	(*Adder)(nil),                       // 75: kith.v1.Adder
-	(*GroupRations)(nil),                // 76: kith.v1.GroupRations
-	(*ChannelRation)(nil),               // 77: kith.v1.ChannelRation
+	(*GroupAddQuota)(nil),               // 76: kith.v1.GroupAddQuota
+	(*ChannelInviteQuota)(nil),          // 77: kith.v1.ChannelInviteQuota
 	(*Permissions)(nil),                 // 78: kith.v1.Permissions
 	(JoinRule)(0),                       // 79: kith.v1.JoinRule
 	(Role)(0),                           // 80: kith.v1.Role
@@ -4698,7 +4698,7 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	11,  // 28: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
 	29,  // 29: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
 	13,  // 30: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
-	15,  // 31: kith.v1.Groups.Void:input_type -> kith.v1.VoidInvitationsRequest
+	15,  // 31: kith.v1.Groups.VoidInvitations:input_type -> kith.v1.VoidInvitationsRequest
 	17,  // 32: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
 	19,  // 33: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
 	31,  // 34: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
@@ -4729,7 +4729,7 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	104, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
 	105, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
 	106, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
-	46,  // 62: kith.v1.Groups.Vouch:input_type -> kith.v1.VouchRequest
+	46,  // 62: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
 	21,  // 63: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
 	23,  // 64: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
 	25,  // 65: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
@@ -4737,8 +4737,8 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	48,  // 67: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
 	50,  // 68: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
 	52,  // 69: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	54,  // 70: kith.v1.Groups.Withdraw:input_type -> kith.v1.WithdrawMinorRequest
-	56,  // 71: kith.v1.Groups.TakeOut:input_type -> kith.v1.TakeOutRequest
+	54,  // 70: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
+	56,  // 71: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
 	58,  // 72: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
 	60,  // 73: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
 	1,   // 74: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
@@ -4748,7 +4748,7 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	12,  // 78: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
 	30,  // 79: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
 	14,  // 80: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	16,  // 81: kith.v1.Groups.Void:output_type -> kith.v1.VoidInvitationsResponse
+	16,  // 81: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
 	18,  // 82: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
 	20,  // 83: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
 	32,  // 84: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
@@ -4779,7 +4779,7 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	124, // 109: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
 	125, // 110: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
 	126, // 111: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	47,  // 112: kith.v1.Groups.Vouch:output_type -> kith.v1.VouchResponse
+	47,  // 112: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
 	22,  // 113: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
 	24,  // 114: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
 	26,  // 115: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
@@ -4787,8 +4787,8 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	49,  // 117: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
 	51,  // 118: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
 	53,  // 119: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	55,  // 120: kith.v1.Groups.Withdraw:output_type -> kith.v1.WithdrawMinorResponse
-	57,  // 121: kith.v1.Groups.TakeOut:output_type -> kith.v1.TakeOutResponse
+	55,  // 120: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
+	57,  // 121: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
 	59,  // 122: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
 	61,  // 123: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
 	74,  // [74:124] is the sub-list for method output_type

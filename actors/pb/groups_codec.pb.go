@@ -377,17 +377,25 @@ func (m *DissolveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *DissolveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *DissolveResponse) CloneVT() *DissolveResponse { return ProtoClone(m).(*DissolveResponse) }
 
-func (m *VouchRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *VouchRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *VouchRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *VouchRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *VouchRequest) CloneVT() *VouchRequest                       { return ProtoClone(m).(*VouchRequest) }
+func (m *MembersToInviteRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MembersToInviteRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MembersToInviteRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MembersToInviteRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MembersToInviteRequest) CloneVT() *MembersToInviteRequest {
+	return ProtoClone(m).(*MembersToInviteRequest)
+}
 
-func (m *VouchResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *VouchResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *VouchResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *VouchResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *VouchResponse) CloneVT() *VouchResponse                      { return ProtoClone(m).(*VouchResponse) }
+func (m *MembersToInviteResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MembersToInviteResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MembersToInviteResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MembersToInviteResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MembersToInviteResponse) CloneVT() *MembersToInviteResponse {
+	return ProtoClone(m).(*MembersToInviteResponse)
+}
 
 func (m *ReviewJoinedRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReviewJoinedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -447,41 +455,37 @@ func (m *UndoAddingResponse) CloneVT() *UndoAddingResponse {
 	return ProtoClone(m).(*UndoAddingResponse)
 }
 
-func (m *WithdrawMinorRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *WithdrawMinorRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WithdrawMinorRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveMinorRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveMinorRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveMinorRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *WithdrawMinorRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WithdrawMinorRequest) CloneVT() *WithdrawMinorRequest {
-	return ProtoClone(m).(*WithdrawMinorRequest)
+func (m *RemoveMinorRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveMinorRequest) CloneVT() *RemoveMinorRequest {
+	return ProtoClone(m).(*RemoveMinorRequest)
 }
 
-func (m *WithdrawMinorResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *WithdrawMinorResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *WithdrawMinorResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveMinorResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveMinorResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveMinorResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *WithdrawMinorResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *WithdrawMinorResponse) CloneVT() *WithdrawMinorResponse {
-	return ProtoClone(m).(*WithdrawMinorResponse)
+func (m *RemoveMinorResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveMinorResponse) CloneVT() *RemoveMinorResponse {
+	return ProtoClone(m).(*RemoveMinorResponse)
 }
 
-func (m *TakeOutRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TakeOutRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TakeOutRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *TakeOutRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TakeOutRequest) CloneVT() *TakeOutRequest   { return ProtoClone(m).(*TakeOutRequest) }
+func (m *EvictRequest) SizeVT() int                                  { return ProtoSize(m) }
+func (m *EvictRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *EvictRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *EvictRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *EvictRequest) CloneVT() *EvictRequest                       { return ProtoClone(m).(*EvictRequest) }
 
-func (m *TakeOutResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TakeOutResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TakeOutResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *TakeOutResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TakeOutResponse) CloneVT() *TakeOutResponse  { return ProtoClone(m).(*TakeOutResponse) }
+func (m *EvictResponse) SizeVT() int                                  { return ProtoSize(m) }
+func (m *EvictResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *EvictResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *EvictResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *EvictResponse) CloneVT() *EvictResponse                      { return ProtoClone(m).(*EvictResponse) }
 
 func (m *DisbandRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DisbandRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -611,14 +615,18 @@ func (m *Adder) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMars
 func (m *Adder) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Adder) CloneVT() *Adder                              { return ProtoClone(m).(*Adder) }
 
-func (m *GroupRations) SizeVT() int                                  { return ProtoSize(m) }
-func (m *GroupRations) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *GroupRations) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *GroupRations) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *GroupRations) CloneVT() *GroupRations                       { return ProtoClone(m).(*GroupRations) }
+func (m *GroupAddQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *GroupAddQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *GroupAddQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *GroupAddQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *GroupAddQuota) CloneVT() *GroupAddQuota                      { return ProtoClone(m).(*GroupAddQuota) }
 
-func (m *ChannelRation) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ChannelRation) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ChannelRation) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ChannelRation) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ChannelRation) CloneVT() *ChannelRation                      { return ProtoClone(m).(*ChannelRation) }
+func (m *ChannelInviteQuota) SizeVT() int                { return ProtoSize(m) }
+func (m *ChannelInviteQuota) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ChannelInviteQuota) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ChannelInviteQuota) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ChannelInviteQuota) CloneVT() *ChannelInviteQuota {
+	return ProtoClone(m).(*ChannelInviteQuota)
+}

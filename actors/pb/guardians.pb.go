@@ -649,7 +649,7 @@ func (*WithdrawGuardianResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{12}
 }
 
-type OfferGuardianRequest struct {
+type StoreGuardianCodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -659,20 +659,20 @@ type OfferGuardianRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferGuardianRequest) Reset() {
-	*x = OfferGuardianRequest{}
+func (x *StoreGuardianCodeRequest) Reset() {
+	*x = StoreGuardianCodeRequest{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferGuardianRequest) String() string {
+func (x *StoreGuardianCodeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferGuardianRequest) ProtoMessage() {}
+func (*StoreGuardianCodeRequest) ProtoMessage() {}
 
-func (x *OfferGuardianRequest) ProtoReflect() protoreflect.Message {
+func (x *StoreGuardianCodeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -684,59 +684,59 @@ func (x *OfferGuardianRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferGuardianRequest.ProtoReflect.Descriptor instead.
-func (*OfferGuardianRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoreGuardianCodeRequest.ProtoReflect.Descriptor instead.
+func (*StoreGuardianCodeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *OfferGuardianRequest) GetCode() string {
+func (x *StoreGuardianCodeRequest) GetCode() string {
 	if x != nil {
 		return x.Code
 	}
 	return ""
 }
 
-func (x *OfferGuardianRequest) GetUserId() string {
+func (x *StoreGuardianCodeRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *OfferGuardianRequest) GetDeviceId() string {
+func (x *StoreGuardianCodeRequest) GetDeviceId() string {
 	if x != nil {
 		return x.DeviceId
 	}
 	return ""
 }
 
-func (x *OfferGuardianRequest) GetExpiresAt() int64 {
+func (x *StoreGuardianCodeRequest) GetExpiresAt() int64 {
 	if x != nil {
 		return x.ExpiresAt
 	}
 	return 0
 }
 
-type OfferGuardianResponse struct {
+type StoreGuardianCodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferGuardianResponse) Reset() {
-	*x = OfferGuardianResponse{}
+func (x *StoreGuardianCodeResponse) Reset() {
+	*x = StoreGuardianCodeResponse{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferGuardianResponse) String() string {
+func (x *StoreGuardianCodeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferGuardianResponse) ProtoMessage() {}
+func (*StoreGuardianCodeResponse) ProtoMessage() {}
 
-func (x *OfferGuardianResponse) ProtoReflect() protoreflect.Message {
+func (x *StoreGuardianCodeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -748,8 +748,8 @@ func (x *OfferGuardianResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferGuardianResponse.ProtoReflect.Descriptor instead.
-func (*OfferGuardianResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoreGuardianCodeResponse.ProtoReflect.Descriptor instead.
+func (*StoreGuardianCodeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{14}
 }
 
@@ -881,7 +881,7 @@ func (x *CheckGuardianResponse) GetFull() bool {
 	return false
 }
 
-type GuardRequest struct {
+type SetGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
@@ -893,20 +893,20 @@ type GuardRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GuardRequest) Reset() {
-	*x = GuardRequest{}
+func (x *SetGuardianRequest) Reset() {
+	*x = SetGuardianRequest{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GuardRequest) String() string {
+func (x *SetGuardianRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GuardRequest) ProtoMessage() {}
+func (*SetGuardianRequest) ProtoMessage() {}
 
-func (x *GuardRequest) ProtoReflect() protoreflect.Message {
+func (x *SetGuardianRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -918,73 +918,73 @@ func (x *GuardRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GuardRequest.ProtoReflect.Descriptor instead.
-func (*GuardRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetGuardianRequest.ProtoReflect.Descriptor instead.
+func (*SetGuardianRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *GuardRequest) GetUserId() string {
+func (x *SetGuardianRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *GuardRequest) GetPurposes() []string {
+func (x *SetGuardianRequest) GetPurposes() []string {
 	if x != nil {
 		return x.Purposes
 	}
 	return nil
 }
 
-func (x *GuardRequest) GetBegins() bool {
+func (x *SetGuardianRequest) GetBegins() bool {
 	if x != nil {
 		return x.Begins
 	}
 	return false
 }
 
-func (x *GuardRequest) GetEnds() bool {
+func (x *SetGuardianRequest) GetEnds() bool {
 	if x != nil {
 		return x.Ends
 	}
 	return false
 }
 
-func (x *GuardRequest) GetGuardianId() string {
+func (x *SetGuardianRequest) GetGuardianId() string {
 	if x != nil {
 		return x.GuardianId
 	}
 	return ""
 }
 
-func (x *GuardRequest) GetCodeExpiresAt() int64 {
+func (x *SetGuardianRequest) GetCodeExpiresAt() int64 {
 	if x != nil {
 		return x.CodeExpiresAt
 	}
 	return 0
 }
 
-type GuardResponse struct {
+type SetGuardianResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GuardResponse) Reset() {
-	*x = GuardResponse{}
+func (x *SetGuardianResponse) Reset() {
+	*x = SetGuardianResponse{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GuardResponse) String() string {
+func (x *SetGuardianResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GuardResponse) ProtoMessage() {}
+func (*SetGuardianResponse) ProtoMessage() {}
 
-func (x *GuardResponse) ProtoReflect() protoreflect.Message {
+func (x *SetGuardianResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -996,12 +996,12 @@ func (x *GuardResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GuardResponse.ProtoReflect.Descriptor instead.
-func (*GuardResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetGuardianResponse.ProtoReflect.Descriptor instead.
+func (*SetGuardianResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{18}
 }
 
-type WardRequest struct {
+type SetWardRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The guardian.
 	WardId        string                 `protobuf:"bytes,2,opt,name=ward_id,json=wardId,proto3" json:"ward_id,omitempty"`
@@ -1011,20 +1011,20 @@ type WardRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WardRequest) Reset() {
-	*x = WardRequest{}
+func (x *SetWardRequest) Reset() {
+	*x = SetWardRequest{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WardRequest) String() string {
+func (x *SetWardRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WardRequest) ProtoMessage() {}
+func (*SetWardRequest) ProtoMessage() {}
 
-func (x *WardRequest) ProtoReflect() protoreflect.Message {
+func (x *SetWardRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1036,59 +1036,59 @@ func (x *WardRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WardRequest.ProtoReflect.Descriptor instead.
-func (*WardRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetWardRequest.ProtoReflect.Descriptor instead.
+func (*SetWardRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *WardRequest) GetUserId() string {
+func (x *SetWardRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *WardRequest) GetWardId() string {
+func (x *SetWardRequest) GetWardId() string {
 	if x != nil {
 		return x.WardId
 	}
 	return ""
 }
 
-func (x *WardRequest) GetPurposes() []string {
+func (x *SetWardRequest) GetPurposes() []string {
 	if x != nil {
 		return x.Purposes
 	}
 	return nil
 }
 
-func (x *WardRequest) GetEnds() bool {
+func (x *SetWardRequest) GetEnds() bool {
 	if x != nil {
 		return x.Ends
 	}
 	return false
 }
 
-type WardResponse struct {
+type SetWardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WardResponse) Reset() {
-	*x = WardResponse{}
+func (x *SetWardResponse) Reset() {
+	*x = SetWardResponse{}
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WardResponse) String() string {
+func (x *SetWardResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WardResponse) ProtoMessage() {}
+func (*SetWardResponse) ProtoMessage() {}
 
-func (x *WardResponse) ProtoReflect() protoreflect.Message {
+func (x *SetWardResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_guardians_guardians_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1100,8 +1100,8 @@ func (x *WardResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WardResponse.ProtoReflect.Descriptor instead.
-func (*WardResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetWardResponse.ProtoReflect.Descriptor instead.
+func (*SetWardResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{20}
 }
 
@@ -1450,14 +1450,14 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x1a\n" +
-	"\x18WithdrawGuardianResponse\"\x7f\n" +
-	"\x14OfferGuardianRequest\x12\x12\n" +
+	"\x18WithdrawGuardianResponse\"\x83\x01\n" +
+	"\x18StoreGuardianCodeRequest\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tdevice_id\x18\x03 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"\x17\n" +
-	"\x15OfferGuardianResponse\"t\n" +
+	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"\x1b\n" +
+	"\x19StoreGuardianCodeResponse\"t\n" +
 	"\x14CheckGuardianRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12&\n" +
@@ -1467,22 +1467,22 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x0eneeds_guardian\x18\x02 \x01(\bR\rneedsGuardian\x12\x1f\n" +
 	"\vuses_device\x18\x03 \x01(\bR\n" +
 	"usesDevice\x12\x12\n" +
-	"\x04full\x18\x04 \x01(\bR\x04fullJ\x04\b\x05\x10\x06\"\xb8\x01\n" +
-	"\fGuardRequest\x12\x17\n" +
+	"\x04full\x18\x04 \x01(\bR\x04fullJ\x04\b\x05\x10\x06\"\xbe\x01\n" +
+	"\x12SetGuardianRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x16\n" +
 	"\x06begins\x18\x03 \x01(\bR\x06begins\x12\x12\n" +
 	"\x04ends\x18\x04 \x01(\bR\x04ends\x12\x1f\n" +
 	"\vguardian_id\x18\x05 \x01(\tR\n" +
 	"guardianId\x12&\n" +
-	"\x0fcode_expires_at\x18\x06 \x01(\x03R\rcodeExpiresAt\"\x0f\n" +
-	"\rGuardResponse\"o\n" +
-	"\vWardRequest\x12\x17\n" +
+	"\x0fcode_expires_at\x18\x06 \x01(\x03R\rcodeExpiresAt\"\x15\n" +
+	"\x13SetGuardianResponse\"r\n" +
+	"\x0eSetWardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x17\n" +
 	"\award_id\x18\x02 \x01(\tR\x06wardId\x12\x1a\n" +
 	"\bpurposes\x18\x03 \x03(\tR\bpurposes\x12\x12\n" +
-	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x0e\n" +
-	"\fWardResponse\"\x1e\n" +
+	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x11\n" +
+	"\x0fSetWardResponse\"\x1e\n" +
 	"\x0fGuardianChanged:\v\x92\xb5\x18\a\b\xf0\x02\x10\x02\x18\x01\"\x1b\n" +
 	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xb4\x01\n" +
 	"\bGuardian\x12\x17\n" +
@@ -1502,7 +1502,7 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x03 \x01(\x03R\texpiresAt:P\x9a\xb5\x18L\b\xea\x01\x1a,to find the minor who has invited a guardian0\x01@\x01X\x01j\auser_idr\n" +
-	"expires_at2\xed\x06\n" +
+	"expires_at2\x94\a\n" +
 	"\tGuardians\x12U\n" +
 	"\x06Invite\x12\x1e.kith.v1.InviteGuardianRequest\x1a\x1f.kith.v1.InviteGuardianResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12^\n" +
@@ -1512,11 +1512,11 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\b\x04\x12\x04code@\x01\x12T\n" +
 	"\x04List\x12\x1d.kith.v1.ListGuardiansRequest\x1a\x1e.kith.v1.ListGuardiansResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12H\n" +
 	"\x05Allow\x12\x19.kith.v1.AllowWardRequest\x1a\x1a.kith.v1.AllowWardResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12]\n" +
-	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12X\n" +
-	"\x05Offer\x12\x1d.kith.v1.OfferGuardianRequest\x1a\x1e.kith.v1.OfferGuardianResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04code(\x01@\x01\x12^\n" +
-	"\x05Check\x12\x1d.kith.v1.CheckGuardianRequest\x1a\x1e.kith.v1.CheckGuardianResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
-	"\x05Guard\x12\x15.kith.v1.GuardRequest\x1a\x16.kith.v1.GuardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x12H\n" +
-	"\x04Ward\x12\x14.kith.v1.WardRequest\x1a\x15.kith.v1.WardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\bWithdraw\x12 .kith.v1.WithdrawGuardianRequest\x1a!.kith.v1.WithdrawGuardianResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12d\n" +
+	"\tStoreCode\x12!.kith.v1.StoreGuardianCodeRequest\x1a\".kith.v1.StoreGuardianCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04code(\x01@\x01\x12^\n" +
+	"\x05Check\x12\x1d.kith.v1.CheckGuardianRequest\x1a\x1e.kith.v1.CheckGuardianResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12]\n" +
+	"\vSetGuardian\x12\x1b.kith.v1.SetGuardianRequest\x1a\x1c.kith.v1.SetGuardianResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x12Q\n" +
+	"\aSetWard\x12\x17.kith.v1.SetWardRequest\x1a\x18.kith.v1.SetWardResponse\"\x13\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_guardians_guardians_proto_rawDescOnce sync.Once
@@ -1532,33 +1532,33 @@ func file_actors_feature_guardians_guardians_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_guardians_guardians_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_actors_feature_guardians_guardians_proto_goTypes = []any{
-	(*InviteGuardianRequest)(nil),    // 0: kith.v1.InviteGuardianRequest
-	(*InviteGuardianResponse)(nil),   // 1: kith.v1.InviteGuardianResponse
-	(*ShowGuardianCodeRequest)(nil),  // 2: kith.v1.ShowGuardianCodeRequest
-	(*ShowGuardianCodeResponse)(nil), // 3: kith.v1.ShowGuardianCodeResponse
-	(*AcceptGuardianRequest)(nil),    // 4: kith.v1.AcceptGuardianRequest
-	(*AcceptGuardianResponse)(nil),   // 5: kith.v1.AcceptGuardianResponse
-	(*ListGuardiansRequest)(nil),     // 6: kith.v1.ListGuardiansRequest
-	(*ListGuardiansResponse)(nil),    // 7: kith.v1.ListGuardiansResponse
-	(*GuardianItem)(nil),             // 8: kith.v1.GuardianItem
-	(*AllowWardRequest)(nil),         // 9: kith.v1.AllowWardRequest
-	(*AllowWardResponse)(nil),        // 10: kith.v1.AllowWardResponse
-	(*WithdrawGuardianRequest)(nil),  // 11: kith.v1.WithdrawGuardianRequest
-	(*WithdrawGuardianResponse)(nil), // 12: kith.v1.WithdrawGuardianResponse
-	(*OfferGuardianRequest)(nil),     // 13: kith.v1.OfferGuardianRequest
-	(*OfferGuardianResponse)(nil),    // 14: kith.v1.OfferGuardianResponse
-	(*CheckGuardianRequest)(nil),     // 15: kith.v1.CheckGuardianRequest
-	(*CheckGuardianResponse)(nil),    // 16: kith.v1.CheckGuardianResponse
-	(*GuardRequest)(nil),             // 17: kith.v1.GuardRequest
-	(*GuardResponse)(nil),            // 18: kith.v1.GuardResponse
-	(*WardRequest)(nil),              // 19: kith.v1.WardRequest
-	(*WardResponse)(nil),             // 20: kith.v1.WardResponse
-	(*GuardianChanged)(nil),          // 21: kith.v1.GuardianChanged
-	(*WardsChanged)(nil),             // 22: kith.v1.WardsChanged
-	(*Guardian)(nil),                 // 23: kith.v1.Guardian
-	(*OwnGuardianCode)(nil),          // 24: kith.v1.OwnGuardianCode
-	(*GuardedMinor)(nil),             // 25: kith.v1.GuardedMinor
-	(*GuardianCode)(nil),             // 26: kith.v1.GuardianCode
+	(*InviteGuardianRequest)(nil),     // 0: kith.v1.InviteGuardianRequest
+	(*InviteGuardianResponse)(nil),    // 1: kith.v1.InviteGuardianResponse
+	(*ShowGuardianCodeRequest)(nil),   // 2: kith.v1.ShowGuardianCodeRequest
+	(*ShowGuardianCodeResponse)(nil),  // 3: kith.v1.ShowGuardianCodeResponse
+	(*AcceptGuardianRequest)(nil),     // 4: kith.v1.AcceptGuardianRequest
+	(*AcceptGuardianResponse)(nil),    // 5: kith.v1.AcceptGuardianResponse
+	(*ListGuardiansRequest)(nil),      // 6: kith.v1.ListGuardiansRequest
+	(*ListGuardiansResponse)(nil),     // 7: kith.v1.ListGuardiansResponse
+	(*GuardianItem)(nil),              // 8: kith.v1.GuardianItem
+	(*AllowWardRequest)(nil),          // 9: kith.v1.AllowWardRequest
+	(*AllowWardResponse)(nil),         // 10: kith.v1.AllowWardResponse
+	(*WithdrawGuardianRequest)(nil),   // 11: kith.v1.WithdrawGuardianRequest
+	(*WithdrawGuardianResponse)(nil),  // 12: kith.v1.WithdrawGuardianResponse
+	(*StoreGuardianCodeRequest)(nil),  // 13: kith.v1.StoreGuardianCodeRequest
+	(*StoreGuardianCodeResponse)(nil), // 14: kith.v1.StoreGuardianCodeResponse
+	(*CheckGuardianRequest)(nil),      // 15: kith.v1.CheckGuardianRequest
+	(*CheckGuardianResponse)(nil),     // 16: kith.v1.CheckGuardianResponse
+	(*SetGuardianRequest)(nil),        // 17: kith.v1.SetGuardianRequest
+	(*SetGuardianResponse)(nil),       // 18: kith.v1.SetGuardianResponse
+	(*SetWardRequest)(nil),            // 19: kith.v1.SetWardRequest
+	(*SetWardResponse)(nil),           // 20: kith.v1.SetWardResponse
+	(*GuardianChanged)(nil),           // 21: kith.v1.GuardianChanged
+	(*WardsChanged)(nil),              // 22: kith.v1.WardsChanged
+	(*Guardian)(nil),                  // 23: kith.v1.Guardian
+	(*OwnGuardianCode)(nil),           // 24: kith.v1.OwnGuardianCode
+	(*GuardedMinor)(nil),              // 25: kith.v1.GuardedMinor
+	(*GuardianCode)(nil),              // 26: kith.v1.GuardianCode
 }
 var file_actors_feature_guardians_guardians_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ListGuardiansResponse.guardian:type_name -> kith.v1.GuardianItem
@@ -1569,20 +1569,20 @@ var file_actors_feature_guardians_guardians_proto_depIdxs = []int32{
 	6,  // 5: kith.v1.Guardians.List:input_type -> kith.v1.ListGuardiansRequest
 	9,  // 6: kith.v1.Guardians.Allow:input_type -> kith.v1.AllowWardRequest
 	11, // 7: kith.v1.Guardians.Withdraw:input_type -> kith.v1.WithdrawGuardianRequest
-	13, // 8: kith.v1.Guardians.Offer:input_type -> kith.v1.OfferGuardianRequest
+	13, // 8: kith.v1.Guardians.StoreCode:input_type -> kith.v1.StoreGuardianCodeRequest
 	15, // 9: kith.v1.Guardians.Check:input_type -> kith.v1.CheckGuardianRequest
-	17, // 10: kith.v1.Guardians.Guard:input_type -> kith.v1.GuardRequest
-	19, // 11: kith.v1.Guardians.Ward:input_type -> kith.v1.WardRequest
+	17, // 10: kith.v1.Guardians.SetGuardian:input_type -> kith.v1.SetGuardianRequest
+	19, // 11: kith.v1.Guardians.SetWard:input_type -> kith.v1.SetWardRequest
 	1,  // 12: kith.v1.Guardians.Invite:output_type -> kith.v1.InviteGuardianResponse
 	3,  // 13: kith.v1.Guardians.Show:output_type -> kith.v1.ShowGuardianCodeResponse
 	5,  // 14: kith.v1.Guardians.Accept:output_type -> kith.v1.AcceptGuardianResponse
 	7,  // 15: kith.v1.Guardians.List:output_type -> kith.v1.ListGuardiansResponse
 	10, // 16: kith.v1.Guardians.Allow:output_type -> kith.v1.AllowWardResponse
 	12, // 17: kith.v1.Guardians.Withdraw:output_type -> kith.v1.WithdrawGuardianResponse
-	14, // 18: kith.v1.Guardians.Offer:output_type -> kith.v1.OfferGuardianResponse
+	14, // 18: kith.v1.Guardians.StoreCode:output_type -> kith.v1.StoreGuardianCodeResponse
 	16, // 19: kith.v1.Guardians.Check:output_type -> kith.v1.CheckGuardianResponse
-	18, // 20: kith.v1.Guardians.Guard:output_type -> kith.v1.GuardResponse
-	20, // 21: kith.v1.Guardians.Ward:output_type -> kith.v1.WardResponse
+	18, // 20: kith.v1.Guardians.SetGuardian:output_type -> kith.v1.SetGuardianResponse
+	20, // 21: kith.v1.Guardians.SetWard:output_type -> kith.v1.SetWardResponse
 	12, // [12:22] is the sub-list for method output_type
 	2,  // [2:12] is the sub-list for method input_type
 	2,  // [2:2] is the sub-list for extension type_name

@@ -125,24 +125,24 @@ func (m *WithdrawGuardianResponse) CloneVT() *WithdrawGuardianResponse {
 	return ProtoClone(m).(*WithdrawGuardianResponse)
 }
 
-func (m *OfferGuardianRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *OfferGuardianRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OfferGuardianRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StoreGuardianCodeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *StoreGuardianCodeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StoreGuardianCodeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OfferGuardianRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *OfferGuardianRequest) CloneVT() *OfferGuardianRequest {
-	return ProtoClone(m).(*OfferGuardianRequest)
+func (m *StoreGuardianCodeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StoreGuardianCodeRequest) CloneVT() *StoreGuardianCodeRequest {
+	return ProtoClone(m).(*StoreGuardianCodeRequest)
 }
 
-func (m *OfferGuardianResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *OfferGuardianResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OfferGuardianResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StoreGuardianCodeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *StoreGuardianCodeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StoreGuardianCodeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OfferGuardianResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *OfferGuardianResponse) CloneVT() *OfferGuardianResponse {
-	return ProtoClone(m).(*OfferGuardianResponse)
+func (m *StoreGuardianCodeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StoreGuardianCodeResponse) CloneVT() *StoreGuardianCodeResponse {
+	return ProtoClone(m).(*StoreGuardianCodeResponse)
 }
 
 func (m *CheckGuardianRequest) SizeVT() int                { return ProtoSize(m) }
@@ -165,29 +165,41 @@ func (m *CheckGuardianResponse) CloneVT() *CheckGuardianResponse {
 	return ProtoClone(m).(*CheckGuardianResponse)
 }
 
-func (m *GuardRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *GuardRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *GuardRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *GuardRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *GuardRequest) CloneVT() *GuardRequest                       { return ProtoClone(m).(*GuardRequest) }
+func (m *SetGuardianRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetGuardianRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetGuardianRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetGuardianRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetGuardianRequest) CloneVT() *SetGuardianRequest {
+	return ProtoClone(m).(*SetGuardianRequest)
+}
 
-func (m *GuardResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *GuardResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *GuardResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *GuardResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *GuardResponse) CloneVT() *GuardResponse                      { return ProtoClone(m).(*GuardResponse) }
+func (m *SetGuardianResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetGuardianResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetGuardianResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetGuardianResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetGuardianResponse) CloneVT() *SetGuardianResponse {
+	return ProtoClone(m).(*SetGuardianResponse)
+}
 
-func (m *WardRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *WardRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *WardRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *WardRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *WardRequest) CloneVT() *WardRequest                        { return ProtoClone(m).(*WardRequest) }
+func (m *SetWardRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetWardRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetWardRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetWardRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetWardRequest) CloneVT() *SetWardRequest   { return ProtoClone(m).(*SetWardRequest) }
 
-func (m *WardResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *WardResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *WardResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *WardResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *WardResponse) CloneVT() *WardResponse                       { return ProtoClone(m).(*WardResponse) }
+func (m *SetWardResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetWardResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetWardResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetWardResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetWardResponse) CloneVT() *SetWardResponse  { return ProtoClone(m).(*SetWardResponse) }
 
 func (m *GuardianChanged) SizeVT() int                { return ProtoSize(m) }
 func (m *GuardianChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

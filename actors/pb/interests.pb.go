@@ -370,28 +370,28 @@ func (x *OwnInterests) GetPaused() bool {
 	return false
 }
 
-// AddedInterests counts the tags that the user has added. It stays when the tags are deleted.
-type AddedInterests struct {
+// InterestQuota counts the tags that the user has added. It stays when the tags are deleted.
+type InterestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AddedInterests) Reset() {
-	*x = AddedInterests{}
+func (x *InterestQuota) Reset() {
+	*x = InterestQuota{}
 	mi := &file_actors_feature_nearby_interests_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AddedInterests) String() string {
+func (x *InterestQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AddedInterests) ProtoMessage() {}
+func (*InterestQuota) ProtoMessage() {}
 
-func (x *AddedInterests) ProtoReflect() protoreflect.Message {
+func (x *InterestQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_interests_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -403,12 +403,12 @@ func (x *AddedInterests) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AddedInterests.ProtoReflect.Descriptor instead.
-func (*AddedInterests) Descriptor() ([]byte, []int) {
+// Deprecated: Use InterestQuota.ProtoReflect.Descriptor instead.
+func (*InterestQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *AddedInterests) GetCountsUntil() int64 {
+func (x *InterestQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -435,8 +435,8 @@ const file_actors_feature_nearby_interests_proto_rawDesc = "" +
 	"\x10InterestsChanged:\v\x92\xb5\x18\a\b\x90\x04\x10\x02\x18\x01\"\x9a\x01\n" +
 	"\fOwnInterests\x12\x1c\n" +
 	"\tinterests\x18\x01 \x03(\tR\tinterests\x12\x16\n" +
-	"\x06paused\x18\x02 \x01(\bR\x06paused:T\x9a\xb5\x18P\b\xb8\x02\x1a=to show first those people nearby who have the same interests*\x06nearby0\x01@\x01X\x01\"\x95\x01\n" +
-	"\x0eAddedInterests\x12!\n" +
+	"\x06paused\x18\x02 \x01(\bR\x06paused:T\x9a\xb5\x18P\b\xb8\x02\x1a=to show first those people nearby who have the same interests*\x06nearby0\x01@\x01X\x01\"\x94\x01\n" +
+	"\rInterestQuota\x12!\n" +
 	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:`\x9a\xb5\x18\\\b\xb9\x02\x1a;to limit how many interests of others one account can guess*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x83\x02\n" +
 	"\tInterests\x12O\n" +
 	"\x03Set\x12\x1c.kith.v1.SetInterestsRequest\x1a\x1d.kith.v1.SetInterestsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
@@ -466,7 +466,7 @@ var file_actors_feature_nearby_interests_proto_goTypes = []any{
 	(*GetInterestsResponse)(nil),   // 5: kith.v1.GetInterestsResponse
 	(*InterestsChanged)(nil),       // 6: kith.v1.InterestsChanged
 	(*OwnInterests)(nil),           // 7: kith.v1.OwnInterests
-	(*AddedInterests)(nil),         // 8: kith.v1.AddedInterests
+	(*InterestQuota)(nil),          // 8: kith.v1.InterestQuota
 }
 var file_actors_feature_nearby_interests_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Interests.Set:input_type -> kith.v1.SetInterestsRequest

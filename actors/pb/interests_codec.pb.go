@@ -77,10 +77,8 @@ func (m *OwnInterests) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *OwnInterests) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *OwnInterests) CloneVT() *OwnInterests                       { return ProtoClone(m).(*OwnInterests) }
 
-func (m *AddedInterests) SizeVT() int                { return ProtoSize(m) }
-func (m *AddedInterests) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AddedInterests) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AddedInterests) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AddedInterests) CloneVT() *AddedInterests   { return ProtoClone(m).(*AddedInterests) }
+func (m *InterestQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *InterestQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *InterestQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *InterestQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *InterestQuota) CloneVT() *InterestQuota                      { return ProtoClone(m).(*InterestQuota) }

@@ -200,28 +200,28 @@ func (*Unreadable) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{2}
 }
 
-// Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
+// Stub is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
 // Ask for the event: Posts.Get and Messages.History return it if it is for you.
-type Veiled struct {
+type Stub struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Veiled) Reset() {
-	*x = Veiled{}
+func (x *Stub) Reset() {
+	*x = Stub{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Veiled) String() string {
+func (x *Stub) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Veiled) ProtoMessage() {}
+func (*Stub) ProtoMessage() {}
 
-func (x *Veiled) ProtoReflect() protoreflect.Message {
+func (x *Stub) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -233,8 +233,8 @@ func (x *Veiled) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Veiled.ProtoReflect.Descriptor instead.
-func (*Veiled) Descriptor() ([]byte, []int) {
+// Deprecated: Use Stub.ProtoReflect.Descriptor instead.
+func (*Stub) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{3}
 }
 
@@ -276,12 +276,12 @@ func (*Log) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{4}
 }
 
-// Requested contains the reply to a command with a request id, unless an event in the log
+// StoredReply contains the reply to a command with a request id, unless an event in the log
 // contains that reply. `request` in the key is a hash of the device and the request id.
 //
 // The rows of user 0 list the requests whose replies are in the log. The last part of their
 // key is a section of the log: see actors/entity/replies.go.
-type Requested struct {
+type StoredReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Request       uint32                 `protobuf:"fixed32,1,opt,name=request,proto3" json:"request,omitempty"` // Hash of the canonical request.
 	Reply         []byte                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
@@ -290,20 +290,20 @@ type Requested struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Requested) Reset() {
-	*x = Requested{}
+func (x *StoredReply) Reset() {
+	*x = StoredReply{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Requested) String() string {
+func (x *StoredReply) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Requested) ProtoMessage() {}
+func (*StoredReply) ProtoMessage() {}
 
-func (x *Requested) ProtoReflect() protoreflect.Message {
+func (x *StoredReply) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -315,26 +315,26 @@ func (x *Requested) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Requested.ProtoReflect.Descriptor instead.
-func (*Requested) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoredReply.ProtoReflect.Descriptor instead.
+func (*StoredReply) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *Requested) GetRequest() uint32 {
+func (x *StoredReply) GetRequest() uint32 {
 	if x != nil {
 		return x.Request
 	}
 	return 0
 }
 
-func (x *Requested) GetReply() []byte {
+func (x *StoredReply) GetReply() []byte {
 	if x != nil {
 		return x.Reply
 	}
 	return nil
 }
 
-func (x *Requested) GetListed() []byte {
+func (x *StoredReply) GetListed() []byte {
 	if x != nil {
 		return x.Listed
 	}
@@ -345,7 +345,7 @@ func (x *Requested) GetListed() []byte {
 // log's epoch.
 type Origin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stamp         uint64                 `protobuf:"fixed64,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -380,9 +380,9 @@ func (*Origin) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *Origin) GetStamp() uint64 {
+func (x *Origin) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
@@ -432,29 +432,29 @@ func (x *OutboxHead) GetNumber() uint64 {
 	return 0
 }
 
-// Heard contains the number of the last tell that was received from an entity. It is deleted
+// InboxPosition contains the number of the last tell that was received from an entity. It is deleted
 // once the sender's row has been durably deleted.
-type Heard struct {
+type InboxPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Heard) Reset() {
-	*x = Heard{}
+func (x *InboxPosition) Reset() {
+	*x = InboxPosition{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Heard) String() string {
+func (x *InboxPosition) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Heard) ProtoMessage() {}
+func (*InboxPosition) ProtoMessage() {}
 
-func (x *Heard) ProtoReflect() protoreflect.Message {
+func (x *InboxPosition) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -466,12 +466,12 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Heard.ProtoReflect.Descriptor instead.
-func (*Heard) Descriptor() ([]byte, []int) {
+// Deprecated: Use InboxPosition.ProtoReflect.Descriptor instead.
+func (*InboxPosition) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *Heard) GetNumber() uint64 {
+func (x *InboxPosition) GetNumber() uint64 {
 	if x != nil {
 		return x.Number
 	}
@@ -711,28 +711,28 @@ func (x *Timer) GetRequest() []byte {
 	return nil
 }
 
-// Due is the index of timers by time. The Due rows of a shard are stored together, before the
+// TimerIndex is the index of timers by time. The TimerIndex rows of a shard are stored together, before the
 // rows of all entities.
-type Due struct {
+type TimerIndex struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Due) Reset() {
-	*x = Due{}
+func (x *TimerIndex) Reset() {
+	*x = TimerIndex{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Due) String() string {
+func (x *TimerIndex) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Due) ProtoMessage() {}
+func (*TimerIndex) ProtoMessage() {}
 
-func (x *Due) ProtoReflect() protoreflect.Message {
+func (x *TimerIndex) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -744,16 +744,16 @@ func (x *Due) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Due.ProtoReflect.Descriptor instead.
-func (*Due) Descriptor() ([]byte, []int) {
+// Deprecated: Use TimerIndex.ProtoReflect.Descriptor instead.
+func (*TimerIndex) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{12}
 }
 
-// Floor contains the seq from which a log is complete, and the seq from which a client can
+// LogFloor contains the seq from which a log is complete, and the seq from which a client can
 // recover. Changes are deleted after the recovery window. Messages are deleted after their
 // retention; that is a change itself, so a client that receives this change has missed
 // nothing.
-type Floor struct {
+type LogFloor struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Seq     uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // All events from this seq on exist.
 	Changes uint64                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"` // Changes below this seq were deleted.
@@ -765,20 +765,20 @@ type Floor struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Floor) Reset() {
-	*x = Floor{}
+func (x *LogFloor) Reset() {
+	*x = LogFloor{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Floor) String() string {
+func (x *LogFloor) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Floor) ProtoMessage() {}
+func (*LogFloor) ProtoMessage() {}
 
-func (x *Floor) ProtoReflect() protoreflect.Message {
+func (x *LogFloor) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -790,42 +790,42 @@ func (x *Floor) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Floor.ProtoReflect.Descriptor instead.
-func (*Floor) Descriptor() ([]byte, []int) {
+// Deprecated: Use LogFloor.ProtoReflect.Descriptor instead.
+func (*LogFloor) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *Floor) GetSeq() uint64 {
+func (x *LogFloor) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *Floor) GetChanges() uint64 {
+func (x *LogFloor) GetChanges() uint64 {
 	if x != nil {
 		return x.Changes
 	}
 	return 0
 }
 
-func (x *Floor) GetHeard() uint64 {
+func (x *LogFloor) GetHeard() uint64 {
 	if x != nil {
 		return x.Heard
 	}
 	return 0
 }
 
-func (x *Floor) GetMessages() uint64 {
+func (x *LogFloor) GetMessages() uint64 {
 	if x != nil {
 		return x.Messages
 	}
 	return 0
 }
 
-// Past records which events existed at a time. It is needed because a clock that was ahead may
+// LogTimeBound records which events existed at a time. It is needed because a clock that was ahead may
 // have given events a later time.
-type Past struct {
+type LogTimeBound struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Through       uint64                 `protobuf:"varint,1,opt,name=through,proto3" json:"through,omitempty"` // All events up to this seq existed.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`           // Unix milliseconds.
@@ -833,20 +833,20 @@ type Past struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Past) Reset() {
-	*x = Past{}
+func (x *LogTimeBound) Reset() {
+	*x = LogTimeBound{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Past) String() string {
+func (x *LogTimeBound) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Past) ProtoMessage() {}
+func (*LogTimeBound) ProtoMessage() {}
 
-func (x *Past) ProtoReflect() protoreflect.Message {
+func (x *LogTimeBound) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -858,58 +858,58 @@ func (x *Past) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Past.ProtoReflect.Descriptor instead.
-func (*Past) Descriptor() ([]byte, []int) {
+// Deprecated: Use LogTimeBound.ProtoReflect.Descriptor instead.
+func (*LogTimeBound) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *Past) GetThrough() uint64 {
+func (x *LogTimeBound) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-func (x *Past) GetAt() int64 {
+func (x *LogTimeBound) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-// Stamped contains the number and the time of the last commit of the store.
-type Stamped struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Stamp uint64                 `protobuf:"varint,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
-	At    int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+// LastCommit contains the number and the time of the last commit of the store.
+type LastCommit struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Revision uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	At       int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	// Used to continue the clock when the server restarts: `boot` identifies the start of the
 	// machine, and `up` is the time since then in milliseconds.
-	Boot      uint64      `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
-	Up        uint64      `protobuf:"varint,4,opt,name=up,proto3" json:"up,omitempty"`
-	Vouched   bool        `protobuf:"varint,5,opt,name=vouched,proto3" json:"vouched,omitempty"` // The machine's clock was synchronised with time servers.
-	Recall    bool        `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`   // Timers that were set by a wrong clock are being checked again.
-	Followers []*Progress `protobuf:"bytes,7,rep,name=followers,proto3" json:"followers,omitempty"`
+	Boot        uint64              `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
+	Up          uint64              `protobuf:"varint,4,opt,name=up,proto3" json:"up,omitempty"`
+	ClockSynced bool                `protobuf:"varint,5,opt,name=clock_synced,json=clockSynced,proto3" json:"clock_synced,omitempty"` // The machine's clock was synchronised with time servers.
+	Recall      bool                `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`                              // Timers that were set by a wrong clock are being checked again.
+	Consumers   []*ConsumerProgress `protobuf:"bytes,7,rep,name=consumers,proto3" json:"consumers,omitempty"`
 	// Since when the time may be behind, because the machine's clock is not used. Unix milliseconds; 0: it is used.
-	Doubted       int64  `protobuf:"varint,8,opt,name=doubted,proto3" json:"doubted,omitempty"`
-	Lags          []*Lag `protobuf:"bytes,9,rep,name=lags,proto3" json:"lags,omitempty"` // Oldest first.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	UntrustedSince int64       `protobuf:"varint,8,opt,name=untrusted_since,json=untrustedSince,proto3" json:"untrusted_since,omitempty"`
+	Lags           []*ClockLag `protobuf:"bytes,9,rep,name=lags,proto3" json:"lags,omitempty"` // Oldest first.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
-func (x *Stamped) Reset() {
-	*x = Stamped{}
+func (x *LastCommit) Reset() {
+	*x = LastCommit{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Stamped) String() string {
+func (x *LastCommit) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Stamped) ProtoMessage() {}
+func (*LastCommit) ProtoMessage() {}
 
-func (x *Stamped) ProtoReflect() protoreflect.Message {
+func (x *LastCommit) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -921,77 +921,77 @@ func (x *Stamped) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Stamped.ProtoReflect.Descriptor instead.
-func (*Stamped) Descriptor() ([]byte, []int) {
+// Deprecated: Use LastCommit.ProtoReflect.Descriptor instead.
+func (*LastCommit) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *Stamped) GetStamp() uint64 {
+func (x *LastCommit) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
 
-func (x *Stamped) GetAt() int64 {
+func (x *LastCommit) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *Stamped) GetBoot() uint64 {
+func (x *LastCommit) GetBoot() uint64 {
 	if x != nil {
 		return x.Boot
 	}
 	return 0
 }
 
-func (x *Stamped) GetUp() uint64 {
+func (x *LastCommit) GetUp() uint64 {
 	if x != nil {
 		return x.Up
 	}
 	return 0
 }
 
-func (x *Stamped) GetVouched() bool {
+func (x *LastCommit) GetClockSynced() bool {
 	if x != nil {
-		return x.Vouched
+		return x.ClockSynced
 	}
 	return false
 }
 
-func (x *Stamped) GetRecall() bool {
+func (x *LastCommit) GetRecall() bool {
 	if x != nil {
 		return x.Recall
 	}
 	return false
 }
 
-func (x *Stamped) GetFollowers() []*Progress {
+func (x *LastCommit) GetConsumers() []*ConsumerProgress {
 	if x != nil {
-		return x.Followers
+		return x.Consumers
 	}
 	return nil
 }
 
-func (x *Stamped) GetDoubted() int64 {
+func (x *LastCommit) GetUntrustedSince() int64 {
 	if x != nil {
-		return x.Doubted
+		return x.UntrustedSince
 	}
 	return 0
 }
 
-func (x *Stamped) GetLags() []*Lag {
+func (x *LastCommit) GetLags() []*ClockLag {
 	if x != nil {
 		return x.Lags
 	}
 	return nil
 }
 
-// A Lag says that the server's time was behind: what has a time after `from` and up to `through` may
+// A ClockLag says that the server's time was behind: what has a time after `from` and up to `through` may
 // have happened later by `by`. All are in milliseconds.
-type Lag struct {
+type ClockLag struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          int64                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
@@ -1000,20 +1000,20 @@ type Lag struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Lag) Reset() {
-	*x = Lag{}
+func (x *ClockLag) Reset() {
+	*x = ClockLag{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Lag) String() string {
+func (x *ClockLag) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Lag) ProtoMessage() {}
+func (*ClockLag) ProtoMessage() {}
 
-func (x *Lag) ProtoReflect() protoreflect.Message {
+func (x *ClockLag) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1025,36 +1025,36 @@ func (x *Lag) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Lag.ProtoReflect.Descriptor instead.
-func (*Lag) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClockLag.ProtoReflect.Descriptor instead.
+func (*ClockLag) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *Lag) GetFrom() int64 {
+func (x *ClockLag) GetFrom() int64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *Lag) GetThrough() int64 {
+func (x *ClockLag) GetThrough() int64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-func (x *Lag) GetBy() int64 {
+func (x *ClockLag) GetBy() int64 {
 	if x != nil {
 		return x.By
 	}
 	return 0
 }
 
-// Progress says how far a follower has come.
-type Progress struct {
+// ConsumerProgress says how far a follower has come.
+type ConsumerProgress struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
-	Follower string                 `protobuf:"bytes,1,opt,name=follower,proto3" json:"follower,omitempty"`
+	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
 	Commit   uint64                 `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"` // It has handled everything that this commit and earlier ones wrote to the journal.
 	// While it reads all logs, the key of the last event that it has handled there.
 	Read    []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
@@ -1065,20 +1065,20 @@ type Progress struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Progress) Reset() {
-	*x = Progress{}
+func (x *ConsumerProgress) Reset() {
+	*x = ConsumerProgress{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Progress) String() string {
+func (x *ConsumerProgress) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Progress) ProtoMessage() {}
+func (*ConsumerProgress) ProtoMessage() {}
 
-func (x *Progress) ProtoReflect() protoreflect.Message {
+func (x *ConsumerProgress) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1090,40 +1090,40 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Progress.ProtoReflect.Descriptor instead.
-func (*Progress) Descriptor() ([]byte, []int) {
+// Deprecated: Use ConsumerProgress.ProtoReflect.Descriptor instead.
+func (*ConsumerProgress) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *Progress) GetFollower() string {
+func (x *ConsumerProgress) GetConsumer() string {
 	if x != nil {
-		return x.Follower
+		return x.Consumer
 	}
 	return ""
 }
 
-func (x *Progress) GetCommit() uint64 {
+func (x *ConsumerProgress) GetCommit() uint64 {
 	if x != nil {
 		return x.Commit
 	}
 	return 0
 }
 
-func (x *Progress) GetRead() []byte {
+func (x *ConsumerProgress) GetRead() []byte {
 	if x != nil {
 		return x.Read
 	}
 	return nil
 }
 
-func (x *Progress) GetStuckAt() int64 {
+func (x *ConsumerProgress) GetStuckAt() int64 {
 	if x != nil {
 		return x.StuckAt
 	}
 	return 0
 }
 
-func (x *Progress) GetBegun() []uint32 {
+func (x *ConsumerProgress) GetBegun() []uint32 {
 	if x != nil {
 		return x.Begun
 	}
@@ -1285,28 +1285,28 @@ func (x *Inspection) GetAbout() string {
 	return ""
 }
 
-// A ClusterNote is something that the nodes of a cluster store about it: its members, and how far they have come in its log.
-type ClusterNote struct {
+// A ClusterState is something that the nodes of a cluster store about it: its members, and how far they have come in its log.
+type ClusterState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          []byte                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ClusterNote) Reset() {
-	*x = ClusterNote{}
+func (x *ClusterState) Reset() {
+	*x = ClusterState{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ClusterNote) String() string {
+func (x *ClusterState) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ClusterNote) ProtoMessage() {}
+func (*ClusterState) ProtoMessage() {}
 
-func (x *ClusterNote) ProtoReflect() protoreflect.Message {
+func (x *ClusterState) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1318,20 +1318,20 @@ func (x *ClusterNote) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ClusterNote.ProtoReflect.Descriptor instead.
-func (*ClusterNote) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClusterState.ProtoReflect.Descriptor instead.
+func (*ClusterState) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *ClusterNote) GetText() []byte {
+func (x *ClusterState) GetText() []byte {
 	if x != nil {
 		return x.Text
 	}
 	return nil
 }
 
-// Tenanted maps the name of a tenant to the number that is part of every key.
-type Tenanted struct {
+// TenantNumber maps the name of a tenant to the number that is part of every key.
+type TenantNumber struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// A hash of the times for which the tenant keeps data, when all entities were last swept by them.
@@ -1340,20 +1340,20 @@ type Tenanted struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Tenanted) Reset() {
-	*x = Tenanted{}
+func (x *TenantNumber) Reset() {
+	*x = TenantNumber{}
 	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Tenanted) String() string {
+func (x *TenantNumber) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Tenanted) ProtoMessage() {}
+func (*TenantNumber) ProtoMessage() {}
 
-func (x *Tenanted) ProtoReflect() protoreflect.Message {
+func (x *TenantNumber) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_pb_kernel_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1365,19 +1365,19 @@ func (x *Tenanted) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Tenanted.ProtoReflect.Descriptor instead.
-func (*Tenanted) Descriptor() ([]byte, []int) {
+// Deprecated: Use TenantNumber.ProtoReflect.Descriptor instead.
+func (*TenantNumber) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *Tenanted) GetNumber() uint32 {
+func (x *TenantNumber) GetNumber() uint32 {
 	if x != nil {
 		return x.Number
 	}
 	return 0
 }
 
-func (x *Tenanted) GetSwept() uint64 {
+func (x *TenantNumber) GetSwept() uint64 {
 	if x != nil {
 		return x.Swept
 	}
@@ -1402,20 +1402,20 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b\x01\x10\x02\x18\x01\"\x18\n" +
 	"\n" +
 	"Unreadable:\n" +
-	"\x92\xb5\x18\x06\b\x02\x10\x02\x18\x01\"\x14\n" +
-	"\x06Veiled:\n" +
+	"\x92\xb5\x18\x06\b\x02\x10\x02\x18\x01\"\x12\n" +
+	"\x04Stub:\n" +
 	"\x92\xb5\x18\x06\b\x03\x10\x02\x18\x01\"k\n" +
-	"\x03Log:d\x9a\xb5\x18`\b\x01\x1a%to deliver events and to keep history*\x1bconversations/<id>/messages0\x03@\x01J\x01\x01X\x02b\x0frecovery_window\"\xbe\x01\n" +
-	"\tRequested\x12\x18\n" +
+	"\x03Log:d\x9a\xb5\x18`\b\x01\x1a%to deliver events and to keep history*\x1bconversations/<id>/messages0\x03@\x01J\x01\x01X\x02b\x0frecovery_window\"\xc0\x01\n" +
+	"\vStoredReply\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\aR\arequest\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x12\x16\n" +
-	"\x06listed\x18\x03 \x01(\fR\x06listed:i\x9a\xb5\x18e\b\x02\x1a1to answer a retried request with the first result0\x01@\x01J\x03\x05\x03\x06R\x04hourR\x04userR\arequestX\x03b\x0erequest_window\"`\n" +
-	"\x06Origin\x12\x14\n" +
-	"\x05stamp\x18\x01 \x01(\x06R\x05stamp:@\x9a\xb5\x18<\b\x03\x1a2to tell a log from an earlier one of the same name0\x03@\x01X\x01\"C\n" +
+	"\x06listed\x18\x03 \x01(\fR\x06listed:i\x9a\xb5\x18e\b\x02\x1a1to answer a retried request with the first result0\x01@\x01J\x03\x05\x03\x06R\x04hourR\x04userR\arequestX\x03b\x0erequest_window\"f\n" +
+	"\x06Origin\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x06R\brevision:@\x9a\xb5\x18<\b\x03\x1a2to tell a log from an earlier one of the same name0\x03@\x01X\x01\"C\n" +
 	"\n" +
 	"OutboxHead\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number:\x1d\x9a\xb5\x18\x19\b\x04\x1a\x0fto number tells0\x03@\x01X\x01\"R\n" +
-	"\x05Heard\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number:\x1d\x9a\xb5\x18\x19\b\x04\x1a\x0fto number tells0\x03@\x01X\x01\"Z\n" +
+	"\rInboxPosition\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number:1\x9a\xb5\x18-\b\x05\x1a\x12to run a tell once0\x03@\x01J\x02\t\n" +
 	"R\x04fromR\x05againX\x01\"\xfb\x01\n" +
 	"\x06Outbox\x12\x16\n" +
@@ -1426,12 +1426,12 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06device\x18\x04 \x01(\tR\x06device\x12\x18\n" +
 	"\arequest\x18\x05 \x01(\fR\arequest\x12\x0e\n" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05again\x18\a \x01(\bR\x05again:L\x9a\xb5\x18H\b\x06\x1a!to deliver a command exactly once0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01j\x04user\"\xe1\x01\n" +
+	"\x05again\x18\a \x01(\bR\x05again:L\x9a\xb5\x18H\b\x06\x1a!to deliver a command exactly once0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01j\x04user\"\xe0\x01\n" +
 	"\n" +
 	"DeadLetter\x12#\n" +
 	"\x04tell\x18\x01 \x01(\v2\x0f.kith.v1.OutboxR\x04tell\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tparked_at\x18\x03 \x01(\x03R\bparkedAt:y\x9a\xb5\x18u\b\a\x1a,to let an operator replay what a bug stopped0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01b\x10dead_letter_lifej\ttell.userr\tparked_at\"\xc1\x01\n" +
+	"\tparked_at\x18\x03 \x01(\x03R\bparkedAt:x\x9a\xb5\x18t\b\a\x1a,to let an operator replay what a bug stopped0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01b\x0fdead_letter_ttlj\ttell.userr\tparked_at\"\xc1\x01\n" +
 	"\x05Timer\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1f\n" +
@@ -1440,33 +1440,35 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06device\x18\x04 \x01(\tR\x06device\x12\x18\n" +
 	"\arequest\x18\x05 \x01(\fR\arequest:A\x9a\xb5\x18=\b\n" +
 	"\x1a\x1bto do something at its time0\x01@\x01J\x02\b\n" +
-	"R\x06methodR\x04nameX\x01j\x04user\"h\n" +
-	"\x03Due:a\x9a\xb5\x18]\b\v\x1a3to find what is due without looking at every entity0\x03@\x01J\x04\x06\t\b\n" +
-	"R\x02atR\x06entityR\x06methodR\x04nameX\x01\"\x9d\x01\n" +
-	"\x05Floor\x12\x10\n" +
+	"R\x06methodR\x04nameX\x01j\x04user\"o\n" +
+	"\n" +
+	"TimerIndex:a\x9a\xb5\x18]\b\v\x1a3to find what is due without looking at every entity0\x03@\x01J\x04\x06\t\b\n" +
+	"R\x02atR\x06entityR\x06methodR\x04nameX\x01\"\xa0\x01\n" +
+	"\bLogFloor\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\x12\x14\n" +
 	"\x05heard\x18\x03 \x01(\x04R\x05heard\x12\x1a\n" +
-	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"v\n" +
-	"\x04Past\x12\x18\n" +
+	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"~\n" +
+	"\fLogTimeBound\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x04R\athrough\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:D\x9a\xb5\x18@\b\r\x1a6to let go in time of what was stamped with a later one0\x03@\x01X\x01\"\xb5\x02\n" +
-	"\aStamped\x12\x14\n" +
-	"\x05stamp\x18\x01 \x01(\x04R\x05stamp\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:D\x9a\xb5\x18@\b\r\x1a6to let go in time of what was stamped with a later one0\x03@\x01X\x01\"\xe3\x02\n" +
+	"\n" +
+	"LastCommit\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04boot\x18\x03 \x01(\x06R\x04boot\x12\x0e\n" +
-	"\x02up\x18\x04 \x01(\x04R\x02up\x12\x18\n" +
-	"\avouched\x18\x05 \x01(\bR\avouched\x12\x16\n" +
-	"\x06recall\x18\x06 \x01(\bR\x06recall\x12/\n" +
-	"\tfollowers\x18\a \x03(\v2\x11.kith.v1.ProgressR\tfollowers\x12\x18\n" +
-	"\adoubted\x18\b \x01(\x03R\adoubted\x12 \n" +
-	"\x04lags\x18\t \x03(\v2\f.kith.v1.LagR\x04lags:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"C\n" +
-	"\x03Lag\x12\x12\n" +
+	"\x02up\x18\x04 \x01(\x04R\x02up\x12!\n" +
+	"\fclock_synced\x18\x05 \x01(\bR\vclockSynced\x12\x16\n" +
+	"\x06recall\x18\x06 \x01(\bR\x06recall\x127\n" +
+	"\tconsumers\x18\a \x03(\v2\x19.kith.v1.ConsumerProgressR\tconsumers\x12'\n" +
+	"\x0funtrusted_since\x18\b \x01(\x03R\x0euntrustedSince\x12%\n" +
+	"\x04lags\x18\t \x03(\v2\x11.kith.v1.ClockLagR\x04lags:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"H\n" +
+	"\bClockLag\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\x03R\x02by\"\x83\x01\n" +
-	"\bProgress\x12\x1a\n" +
-	"\bfollower\x18\x01 \x01(\tR\bfollower\x12\x16\n" +
+	"\x02by\x18\x03 \x01(\x03R\x02by\"\x8b\x01\n" +
+	"\x10ConsumerProgress\x12\x1a\n" +
+	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\x04R\x06commit\x12\x12\n" +
 	"\x04read\x18\x03 \x01(\fR\x04read\x12\x19\n" +
 	"\bstuck_at\x18\x04 \x01(\x03R\astuckAt\x12\x14\n" +
@@ -1483,10 +1485,10 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"s\n" +
-	"\vClusterNote\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"e\n" +
-	"\bTenanted\x12\x16\n" +
+	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"t\n" +
+	"\fClusterState\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"i\n" +
+	"\fTenantNumber\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
 	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
@@ -1504,33 +1506,33 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 
 var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_actors_pb_kernel_proto_goTypes = []any{
-	(*Event)(nil),       // 0: kith.v1.Event
-	(*Hole)(nil),        // 1: kith.v1.Hole
-	(*Unreadable)(nil),  // 2: kith.v1.Unreadable
-	(*Veiled)(nil),      // 3: kith.v1.Veiled
-	(*Log)(nil),         // 4: kith.v1.Log
-	(*Requested)(nil),   // 5: kith.v1.Requested
-	(*Origin)(nil),      // 6: kith.v1.Origin
-	(*OutboxHead)(nil),  // 7: kith.v1.OutboxHead
-	(*Heard)(nil),       // 8: kith.v1.Heard
-	(*Outbox)(nil),      // 9: kith.v1.Outbox
-	(*DeadLetter)(nil),  // 10: kith.v1.DeadLetter
-	(*Timer)(nil),       // 11: kith.v1.Timer
-	(*Due)(nil),         // 12: kith.v1.Due
-	(*Floor)(nil),       // 13: kith.v1.Floor
-	(*Past)(nil),        // 14: kith.v1.Past
-	(*Stamped)(nil),     // 15: kith.v1.Stamped
-	(*Lag)(nil),         // 16: kith.v1.Lag
-	(*Progress)(nil),    // 17: kith.v1.Progress
-	(*Journal)(nil),     // 18: kith.v1.Journal
-	(*Inspection)(nil),  // 19: kith.v1.Inspection
-	(*ClusterNote)(nil), // 20: kith.v1.ClusterNote
-	(*Tenanted)(nil),    // 21: kith.v1.Tenanted
+	(*Event)(nil),            // 0: kith.v1.Event
+	(*Hole)(nil),             // 1: kith.v1.Hole
+	(*Unreadable)(nil),       // 2: kith.v1.Unreadable
+	(*Stub)(nil),             // 3: kith.v1.Stub
+	(*Log)(nil),              // 4: kith.v1.Log
+	(*StoredReply)(nil),      // 5: kith.v1.StoredReply
+	(*Origin)(nil),           // 6: kith.v1.Origin
+	(*OutboxHead)(nil),       // 7: kith.v1.OutboxHead
+	(*InboxPosition)(nil),    // 8: kith.v1.InboxPosition
+	(*Outbox)(nil),           // 9: kith.v1.Outbox
+	(*DeadLetter)(nil),       // 10: kith.v1.DeadLetter
+	(*Timer)(nil),            // 11: kith.v1.Timer
+	(*TimerIndex)(nil),       // 12: kith.v1.TimerIndex
+	(*LogFloor)(nil),         // 13: kith.v1.LogFloor
+	(*LogTimeBound)(nil),     // 14: kith.v1.LogTimeBound
+	(*LastCommit)(nil),       // 15: kith.v1.LastCommit
+	(*ClockLag)(nil),         // 16: kith.v1.ClockLag
+	(*ConsumerProgress)(nil), // 17: kith.v1.ConsumerProgress
+	(*Journal)(nil),          // 18: kith.v1.Journal
+	(*Inspection)(nil),       // 19: kith.v1.Inspection
+	(*ClusterState)(nil),     // 20: kith.v1.ClusterState
+	(*TenantNumber)(nil),     // 21: kith.v1.TenantNumber
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
 	9,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
-	17, // 1: kith.v1.Stamped.followers:type_name -> kith.v1.Progress
-	16, // 2: kith.v1.Stamped.lags:type_name -> kith.v1.Lag
+	17, // 1: kith.v1.LastCommit.consumers:type_name -> kith.v1.ConsumerProgress
+	16, // 2: kith.v1.LastCommit.lags:type_name -> kith.v1.ClockLag
 	3,  // [3:3] is the sub-list for method output_type
 	3,  // [3:3] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name

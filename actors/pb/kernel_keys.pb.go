@@ -22,63 +22,63 @@ func (LogKey) TakeFrom(b Key) (k LogKey, rest Key) {
 	return k, b
 }
 
-// RequestedKey is the key of a row of Requested.
-type RequestedKey struct {
+// StoredReplyKey is the key of a row of StoredReply.
+type StoredReplyKey struct {
 	Hour    uint32
 	User    uint64
 	Request uint64
 }
 
 // Row says which rows have such keys.
-func (RequestedKey) Row() *Requested { return nil }
+func (StoredReplyKey) Row() *StoredReply { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k RequestedKey) AppendTo(b Key) Key {
+func (k StoredReplyKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).U64(k.User).U64(k.Request)
 }
 
 // TakeFrom splits off a leading key.
-func (RequestedKey) TakeFrom(b Key) (k RequestedKey, rest Key) {
+func (StoredReplyKey) TakeFrom(b Key) (k StoredReplyKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.User, b = b.TakeU64()
 	k.Request, b = b.TakeU64()
 	return k, b
 }
 
-// RequestedByHour names the rows whose keys begin so.
-func RequestedByHour(hour uint32) Prefix[RequestedKey] {
-	return Prefix[RequestedKey](Key(nil).U32(hour))
+// StoredReplyByHour names the rows whose keys begin so.
+func StoredReplyByHour(hour uint32) Prefix[StoredReplyKey] {
+	return Prefix[StoredReplyKey](Key(nil).U32(hour))
 }
 
-// RequestedByHourUser names the rows whose keys begin so.
-func RequestedByHourUser(hour uint32, user uint64) Prefix[RequestedKey] {
-	return Prefix[RequestedKey](Key(nil).U32(hour).U64(user))
+// StoredReplyByHourUser names the rows whose keys begin so.
+func StoredReplyByHourUser(hour uint32, user uint64) Prefix[StoredReplyKey] {
+	return Prefix[StoredReplyKey](Key(nil).U32(hour).U64(user))
 }
 
-// HeardKey is the key of a row of Heard.
-type HeardKey struct {
+// InboxPositionKey is the key of a row of InboxPosition.
+type InboxPositionKey struct {
 	From  Entity
 	Again string
 }
 
 // Row says which rows have such keys.
-func (HeardKey) Row() *Heard { return nil }
+func (InboxPositionKey) Row() *InboxPosition { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k HeardKey) AppendTo(b Key) Key {
+func (k InboxPositionKey) AppendTo(b Key) Key {
 	return b.Entity(k.From).Rest(k.Again)
 }
 
 // TakeFrom splits off a leading key.
-func (HeardKey) TakeFrom(b Key) (k HeardKey, rest Key) {
+func (InboxPositionKey) TakeFrom(b Key) (k InboxPositionKey, rest Key) {
 	k.From, b = b.TakeEntity()
 	k.Again, b = b.TakeRest()
 	return k, b
 }
 
-// HeardByFrom names the rows whose keys begin so.
-func HeardByFrom(from Entity) Prefix[HeardKey] {
-	return Prefix[HeardKey](Key(nil).Entity(from))
+// InboxPositionByFrom names the rows whose keys begin so.
+func InboxPositionByFrom(from Entity) Prefix[InboxPositionKey] {
+	return Prefix[InboxPositionKey](Key(nil).Entity(from))
 }
 
 // OutboxKey is the key of a row of Outbox.
@@ -173,8 +173,8 @@ func TimerByMethod(method string) Prefix[TimerKey] {
 	return Prefix[TimerKey](Key(nil).Str(method))
 }
 
-// DueKey is the key of a row of Due.
-type DueKey struct {
+// TimerIndexKey is the key of a row of TimerIndex.
+type TimerIndexKey struct {
 	At     uint64
 	Entity Entity
 	Method string
@@ -182,15 +182,15 @@ type DueKey struct {
 }
 
 // Row says which rows have such keys.
-func (DueKey) Row() *Due { return nil }
+func (TimerIndexKey) Row() *TimerIndex { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k DueKey) AppendTo(b Key) Key {
+func (k TimerIndexKey) AppendTo(b Key) Key {
 	return b.U64(k.At).Entity(k.Entity).Str(k.Method).Rest(k.Name)
 }
 
 // TakeFrom splits off a leading key.
-func (DueKey) TakeFrom(b Key) (k DueKey, rest Key) {
+func (TimerIndexKey) TakeFrom(b Key) (k TimerIndexKey, rest Key) {
 	k.At, b = b.TakeU64()
 	k.Entity, b = b.TakeEntity()
 	k.Method, b = b.TakeStr()
@@ -198,19 +198,19 @@ func (DueKey) TakeFrom(b Key) (k DueKey, rest Key) {
 	return k, b
 }
 
-// DueByAt names the rows whose keys begin so.
-func DueByAt(at uint64) Prefix[DueKey] {
-	return Prefix[DueKey](Key(nil).U64(at))
+// TimerIndexByAt names the rows whose keys begin so.
+func TimerIndexByAt(at uint64) Prefix[TimerIndexKey] {
+	return Prefix[TimerIndexKey](Key(nil).U64(at))
 }
 
-// DueByAtEntity names the rows whose keys begin so.
-func DueByAtEntity(at uint64, entity Entity) Prefix[DueKey] {
-	return Prefix[DueKey](Key(nil).U64(at).Entity(entity))
+// TimerIndexByAtEntity names the rows whose keys begin so.
+func TimerIndexByAtEntity(at uint64, entity Entity) Prefix[TimerIndexKey] {
+	return Prefix[TimerIndexKey](Key(nil).U64(at).Entity(entity))
 }
 
-// DueByAtEntityMethod names the rows whose keys begin so.
-func DueByAtEntityMethod(at uint64, entity Entity, method string) Prefix[DueKey] {
-	return Prefix[DueKey](Key(nil).U64(at).Entity(entity).Str(method))
+// TimerIndexByAtEntityMethod names the rows whose keys begin so.
+func TimerIndexByAtEntityMethod(at uint64, entity Entity, method string) Prefix[TimerIndexKey] {
+	return Prefix[TimerIndexKey](Key(nil).U64(at).Entity(entity).Str(method))
 }
 
 // JournalKey is the key of a row of Journal.
@@ -251,40 +251,40 @@ func (InspectionKey) TakeFrom(b Key) (k InspectionKey, rest Key) {
 	return k, b
 }
 
-// ClusterNoteKey is the key of a row of ClusterNote.
-type ClusterNoteKey struct {
+// ClusterStateKey is the key of a row of ClusterState.
+type ClusterStateKey struct {
 	Name string
 }
 
 // Row says which rows have such keys.
-func (ClusterNoteKey) Row() *ClusterNote { return nil }
+func (ClusterStateKey) Row() *ClusterState { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ClusterNoteKey) AppendTo(b Key) Key {
+func (k ClusterStateKey) AppendTo(b Key) Key {
 	return b.Str(k.Name)
 }
 
 // TakeFrom splits off a leading key.
-func (ClusterNoteKey) TakeFrom(b Key) (k ClusterNoteKey, rest Key) {
+func (ClusterStateKey) TakeFrom(b Key) (k ClusterStateKey, rest Key) {
 	k.Name, b = b.TakeStr()
 	return k, b
 }
 
-// TenantedKey is the key of a row of Tenanted.
-type TenantedKey struct {
+// TenantNumberKey is the key of a row of TenantNumber.
+type TenantNumberKey struct {
 	Tenant string
 }
 
 // Row says which rows have such keys.
-func (TenantedKey) Row() *Tenanted { return nil }
+func (TenantNumberKey) Row() *TenantNumber { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k TenantedKey) AppendTo(b Key) Key {
+func (k TenantNumberKey) AppendTo(b Key) Key {
 	return b.Str(k.Tenant)
 }
 
 // TakeFrom splits off a leading key.
-func (TenantedKey) TakeFrom(b Key) (k TenantedKey, rest Key) {
+func (TenantNumberKey) TakeFrom(b Key) (k TenantNumberKey, rest Key) {
 	k.Tenant, b = b.TakeStr()
 	return k, b
 }

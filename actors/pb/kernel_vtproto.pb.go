@@ -80,11 +80,11 @@ func (m *Unreadable) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Veiled) CloneVT() *Veiled {
+func (m *Stub) CloneVT() *Stub {
 	if m == nil {
-		return (*Veiled)(nil)
+		return (*Stub)(nil)
 	}
-	r := new(Veiled)
+	r := new(Stub)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -92,7 +92,7 @@ func (m *Veiled) CloneVT() *Veiled {
 	return r
 }
 
-func (m *Veiled) CloneMessageVT() proto.Message {
+func (m *Stub) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -112,11 +112,11 @@ func (m *Log) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Requested) CloneVT() *Requested {
+func (m *StoredReply) CloneVT() *StoredReply {
 	if m == nil {
-		return (*Requested)(nil)
+		return (*StoredReply)(nil)
 	}
-	r := new(Requested)
+	r := new(StoredReply)
 	r.Request = m.Request
 	if rhs := m.Reply; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
@@ -135,7 +135,7 @@ func (m *Requested) CloneVT() *Requested {
 	return r
 }
 
-func (m *Requested) CloneMessageVT() proto.Message {
+func (m *StoredReply) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -144,7 +144,7 @@ func (m *Origin) CloneVT() *Origin {
 		return (*Origin)(nil)
 	}
 	r := new(Origin)
-	r.Stamp = m.Stamp
+	r.Revision = m.Revision
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -173,11 +173,11 @@ func (m *OutboxHead) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Heard) CloneVT() *Heard {
+func (m *InboxPosition) CloneVT() *InboxPosition {
 	if m == nil {
-		return (*Heard)(nil)
+		return (*InboxPosition)(nil)
 	}
-	r := new(Heard)
+	r := new(InboxPosition)
 	r.Number = m.Number
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -186,7 +186,7 @@ func (m *Heard) CloneVT() *Heard {
 	return r
 }
 
-func (m *Heard) CloneMessageVT() proto.Message {
+func (m *InboxPosition) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -261,11 +261,11 @@ func (m *Timer) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Due) CloneVT() *Due {
+func (m *TimerIndex) CloneVT() *TimerIndex {
 	if m == nil {
-		return (*Due)(nil)
+		return (*TimerIndex)(nil)
 	}
-	r := new(Due)
+	r := new(TimerIndex)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -273,15 +273,15 @@ func (m *Due) CloneVT() *Due {
 	return r
 }
 
-func (m *Due) CloneMessageVT() proto.Message {
+func (m *TimerIndex) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Floor) CloneVT() *Floor {
+func (m *LogFloor) CloneVT() *LogFloor {
 	if m == nil {
-		return (*Floor)(nil)
+		return (*LogFloor)(nil)
 	}
-	r := new(Floor)
+	r := new(LogFloor)
 	r.Seq = m.Seq
 	r.Changes = m.Changes
 	r.Heard = m.Heard
@@ -293,15 +293,15 @@ func (m *Floor) CloneVT() *Floor {
 	return r
 }
 
-func (m *Floor) CloneMessageVT() proto.Message {
+func (m *LogFloor) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Past) CloneVT() *Past {
+func (m *LogTimeBound) CloneVT() *LogTimeBound {
 	if m == nil {
-		return (*Past)(nil)
+		return (*LogTimeBound)(nil)
 	}
-	r := new(Past)
+	r := new(LogTimeBound)
 	r.Through = m.Through
 	r.At = m.At
 	if len(m.unknownFields) > 0 {
@@ -311,31 +311,31 @@ func (m *Past) CloneVT() *Past {
 	return r
 }
 
-func (m *Past) CloneMessageVT() proto.Message {
+func (m *LogTimeBound) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Stamped) CloneVT() *Stamped {
+func (m *LastCommit) CloneVT() *LastCommit {
 	if m == nil {
-		return (*Stamped)(nil)
+		return (*LastCommit)(nil)
 	}
-	r := new(Stamped)
-	r.Stamp = m.Stamp
+	r := new(LastCommit)
+	r.Revision = m.Revision
 	r.At = m.At
 	r.Boot = m.Boot
 	r.Up = m.Up
-	r.Vouched = m.Vouched
+	r.ClockSynced = m.ClockSynced
 	r.Recall = m.Recall
-	r.Doubted = m.Doubted
-	if rhs := m.Followers; rhs != nil {
-		tmpContainer := make([]*Progress, len(rhs))
+	r.UntrustedSince = m.UntrustedSince
+	if rhs := m.Consumers; rhs != nil {
+		tmpContainer := make([]*ConsumerProgress, len(rhs))
 		for k, v := range rhs {
 			tmpContainer[k] = v.CloneVT()
 		}
-		r.Followers = tmpContainer
+		r.Consumers = tmpContainer
 	}
 	if rhs := m.Lags; rhs != nil {
-		tmpContainer := make([]*Lag, len(rhs))
+		tmpContainer := make([]*ClockLag, len(rhs))
 		for k, v := range rhs {
 			tmpContainer[k] = v.CloneVT()
 		}
@@ -348,15 +348,15 @@ func (m *Stamped) CloneVT() *Stamped {
 	return r
 }
 
-func (m *Stamped) CloneMessageVT() proto.Message {
+func (m *LastCommit) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Lag) CloneVT() *Lag {
+func (m *ClockLag) CloneVT() *ClockLag {
 	if m == nil {
-		return (*Lag)(nil)
+		return (*ClockLag)(nil)
 	}
-	r := new(Lag)
+	r := new(ClockLag)
 	r.From = m.From
 	r.Through = m.Through
 	r.By = m.By
@@ -367,16 +367,16 @@ func (m *Lag) CloneVT() *Lag {
 	return r
 }
 
-func (m *Lag) CloneMessageVT() proto.Message {
+func (m *ClockLag) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Progress) CloneVT() *Progress {
+func (m *ConsumerProgress) CloneVT() *ConsumerProgress {
 	if m == nil {
-		return (*Progress)(nil)
+		return (*ConsumerProgress)(nil)
 	}
-	r := new(Progress)
-	r.Follower = m.Follower
+	r := new(ConsumerProgress)
+	r.Consumer = m.Consumer
 	r.Commit = m.Commit
 	r.StuckAt = m.StuckAt
 	if rhs := m.Read; rhs != nil {
@@ -396,7 +396,7 @@ func (m *Progress) CloneVT() *Progress {
 	return r
 }
 
-func (m *Progress) CloneMessageVT() proto.Message {
+func (m *ConsumerProgress) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -462,11 +462,11 @@ func (m *Inspection) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *ClusterNote) CloneVT() *ClusterNote {
+func (m *ClusterState) CloneVT() *ClusterState {
 	if m == nil {
-		return (*ClusterNote)(nil)
+		return (*ClusterState)(nil)
 	}
-	r := new(ClusterNote)
+	r := new(ClusterState)
 	if rhs := m.Text; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -479,15 +479,15 @@ func (m *ClusterNote) CloneVT() *ClusterNote {
 	return r
 }
 
-func (m *ClusterNote) CloneMessageVT() proto.Message {
+func (m *ClusterState) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Tenanted) CloneVT() *Tenanted {
+func (m *TenantNumber) CloneVT() *TenantNumber {
 	if m == nil {
-		return (*Tenanted)(nil)
+		return (*TenantNumber)(nil)
 	}
-	r := new(Tenanted)
+	r := new(TenantNumber)
 	r.Number = m.Number
 	r.Swept = m.Swept
 	if len(m.unknownFields) > 0 {
@@ -497,7 +497,7 @@ func (m *Tenanted) CloneVT() *Tenanted {
 	return r
 }
 
-func (m *Tenanted) CloneMessageVT() proto.Message {
+func (m *TenantNumber) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -646,7 +646,7 @@ func (m *Unreadable) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Veiled) MarshalVT() (dAtA []byte, err error) {
+func (m *Stub) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -659,12 +659,12 @@ func (m *Veiled) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Veiled) MarshalToVT(dAtA []byte) (int, error) {
+func (m *Stub) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Veiled) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *Stub) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -712,7 +712,7 @@ func (m *Log) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Requested) MarshalVT() (dAtA []byte, err error) {
+func (m *StoredReply) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -725,12 +725,12 @@ func (m *Requested) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Requested) MarshalToVT(dAtA []byte) (int, error) {
+func (m *StoredReply) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Requested) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *StoredReply) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -795,9 +795,9 @@ func (m *Origin) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Stamp))
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Revision))
 		i--
 		dAtA[i] = 0x9
 	}
@@ -842,7 +842,7 @@ func (m *OutboxHead) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Heard) MarshalVT() (dAtA []byte, err error) {
+func (m *InboxPosition) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -855,12 +855,12 @@ func (m *Heard) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Heard) MarshalToVT(dAtA []byte) (int, error) {
+func (m *InboxPosition) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Heard) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *InboxPosition) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1080,7 +1080,7 @@ func (m *Timer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Due) MarshalVT() (dAtA []byte, err error) {
+func (m *TimerIndex) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1093,12 +1093,12 @@ func (m *Due) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Due) MarshalToVT(dAtA []byte) (int, error) {
+func (m *TimerIndex) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Due) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *TimerIndex) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1113,7 +1113,7 @@ func (m *Due) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Floor) MarshalVT() (dAtA []byte, err error) {
+func (m *LogFloor) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1126,12 +1126,12 @@ func (m *Floor) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Floor) MarshalToVT(dAtA []byte) (int, error) {
+func (m *LogFloor) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Floor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *LogFloor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1166,7 +1166,7 @@ func (m *Floor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Past) MarshalVT() (dAtA []byte, err error) {
+func (m *LogTimeBound) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1179,12 +1179,12 @@ func (m *Past) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Past) MarshalToVT(dAtA []byte) (int, error) {
+func (m *LogTimeBound) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Past) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *LogTimeBound) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1209,7 +1209,7 @@ func (m *Past) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Stamped) MarshalVT() (dAtA []byte, err error) {
+func (m *LastCommit) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1222,12 +1222,12 @@ func (m *Stamped) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Stamped) MarshalToVT(dAtA []byte) (int, error) {
+func (m *LastCommit) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Stamped) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *LastCommit) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1251,14 +1251,14 @@ func (m *Stamped) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0x4a
 		}
 	}
-	if m.Doubted != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Doubted))
+	if m.UntrustedSince != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.UntrustedSince))
 		i--
 		dAtA[i] = 0x40
 	}
-	if len(m.Followers) > 0 {
-		for iNdEx := len(m.Followers) - 1; iNdEx >= 0; iNdEx-- {
-			size, err := m.Followers[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+	if len(m.Consumers) > 0 {
+		for iNdEx := len(m.Consumers) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Consumers[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
 			if err != nil {
 				return 0, err
 			}
@@ -1278,9 +1278,9 @@ func (m *Stamped) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x30
 	}
-	if m.Vouched {
+	if m.ClockSynced {
 		i--
-		if m.Vouched {
+		if m.ClockSynced {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -1304,15 +1304,15 @@ func (m *Stamped) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x10
 	}
-	if m.Stamp != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Stamp))
+	if m.Revision != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Revision))
 		i--
 		dAtA[i] = 0x8
 	}
 	return len(dAtA) - i, nil
 }
 
-func (m *Lag) MarshalVT() (dAtA []byte, err error) {
+func (m *ClockLag) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1325,12 +1325,12 @@ func (m *Lag) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Lag) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ClockLag) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Lag) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ClockLag) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1360,7 +1360,7 @@ func (m *Lag) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Progress) MarshalVT() (dAtA []byte, err error) {
+func (m *ConsumerProgress) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1373,12 +1373,12 @@ func (m *Progress) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Progress) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ConsumerProgress) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Progress) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ConsumerProgress) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1427,10 +1427,10 @@ func (m *Progress) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x10
 	}
-	if len(m.Follower) > 0 {
-		i -= len(m.Follower)
-		copy(dAtA[i:], m.Follower)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Follower)))
+	if len(m.Consumer) > 0 {
+		i -= len(m.Consumer)
+		copy(dAtA[i:], m.Consumer)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Consumer)))
 		i--
 		dAtA[i] = 0xa
 	}
@@ -1625,7 +1625,7 @@ func (m *Inspection) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ClusterNote) MarshalVT() (dAtA []byte, err error) {
+func (m *ClusterState) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1638,12 +1638,12 @@ func (m *ClusterNote) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ClusterNote) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ClusterState) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ClusterNote) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ClusterState) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1665,7 +1665,7 @@ func (m *ClusterNote) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Tenanted) MarshalVT() (dAtA []byte, err error) {
+func (m *TenantNumber) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1678,12 +1678,12 @@ func (m *Tenanted) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Tenanted) MarshalToVT(dAtA []byte) (int, error) {
+func (m *TenantNumber) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Tenanted) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *TenantNumber) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1766,7 +1766,7 @@ func (m *Unreadable) SizeVT() (n int) {
 	return n
 }
 
-func (m *Veiled) SizeVT() (n int) {
+func (m *Stub) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1786,7 +1786,7 @@ func (m *Log) SizeVT() (n int) {
 	return n
 }
 
-func (m *Requested) SizeVT() (n int) {
+func (m *StoredReply) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1813,7 +1813,7 @@ func (m *Origin) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		n += 9
 	}
 	n += len(m.unknownFields)
@@ -1833,7 +1833,7 @@ func (m *OutboxHead) SizeVT() (n int) {
 	return n
 }
 
-func (m *Heard) SizeVT() (n int) {
+func (m *InboxPosition) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1930,7 +1930,7 @@ func (m *Timer) SizeVT() (n int) {
 	return n
 }
 
-func (m *Due) SizeVT() (n int) {
+func (m *TimerIndex) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1940,7 +1940,7 @@ func (m *Due) SizeVT() (n int) {
 	return n
 }
 
-func (m *Floor) SizeVT() (n int) {
+func (m *LogFloor) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1962,7 +1962,7 @@ func (m *Floor) SizeVT() (n int) {
 	return n
 }
 
-func (m *Past) SizeVT() (n int) {
+func (m *LogTimeBound) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1978,14 +1978,14 @@ func (m *Past) SizeVT() (n int) {
 	return n
 }
 
-func (m *Stamped) SizeVT() (n int) {
+func (m *LastCommit) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
 	var l int
 	_ = l
-	if m.Stamp != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Stamp))
+	if m.Revision != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Revision))
 	}
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
@@ -1996,20 +1996,20 @@ func (m *Stamped) SizeVT() (n int) {
 	if m.Up != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Up))
 	}
-	if m.Vouched {
+	if m.ClockSynced {
 		n += 2
 	}
 	if m.Recall {
 		n += 2
 	}
-	if len(m.Followers) > 0 {
-		for _, e := range m.Followers {
+	if len(m.Consumers) > 0 {
+		for _, e := range m.Consumers {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
-	if m.Doubted != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Doubted))
+	if m.UntrustedSince != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.UntrustedSince))
 	}
 	if len(m.Lags) > 0 {
 		for _, e := range m.Lags {
@@ -2021,7 +2021,7 @@ func (m *Stamped) SizeVT() (n int) {
 	return n
 }
 
-func (m *Lag) SizeVT() (n int) {
+func (m *ClockLag) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2040,13 +2040,13 @@ func (m *Lag) SizeVT() (n int) {
 	return n
 }
 
-func (m *Progress) SizeVT() (n int) {
+func (m *ConsumerProgress) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
 	var l int
 	_ = l
-	l = len(m.Follower)
+	l = len(m.Consumer)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
@@ -2141,7 +2141,7 @@ func (m *Inspection) SizeVT() (n int) {
 	return n
 }
 
-func (m *ClusterNote) SizeVT() (n int) {
+func (m *ClusterState) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2155,7 +2155,7 @@ func (m *ClusterNote) SizeVT() (n int) {
 	return n
 }
 
-func (m *Tenanted) SizeVT() (n int) {
+func (m *TenantNumber) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2517,7 +2517,7 @@ func (m *Unreadable) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Veiled) UnmarshalVT(dAtA []byte) error {
+func (m *Stub) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2540,10 +2540,10 @@ func (m *Veiled) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Veiled: wiretype end group for non-group")
+			return fmt.Errorf("proto: Stub: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Veiled: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: Stub: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -2619,7 +2619,7 @@ func (m *Log) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Requested) UnmarshalVT(dAtA []byte) error {
+func (m *StoredReply) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2642,10 +2642,10 @@ func (m *Requested) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Requested: wiretype end group for non-group")
+			return fmt.Errorf("proto: StoredReply: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Requested: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: StoredReply: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -2779,13 +2779,13 @@ func (m *Origin) UnmarshalVT(dAtA []byte) error {
 		switch fieldNum {
 		case 1:
 			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			if (iNdEx + 8) > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Stamp = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			m.Revision = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		default:
 			iNdEx = preIndex
@@ -2879,7 +2879,7 @@ func (m *OutboxHead) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Heard) UnmarshalVT(dAtA []byte) error {
+func (m *InboxPosition) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2902,10 +2902,10 @@ func (m *Heard) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Heard: wiretype end group for non-group")
+			return fmt.Errorf("proto: InboxPosition: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Heard: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: InboxPosition: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3513,7 +3513,7 @@ func (m *Timer) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Due) UnmarshalVT(dAtA []byte) error {
+func (m *TimerIndex) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3536,10 +3536,10 @@ func (m *Due) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Due: wiretype end group for non-group")
+			return fmt.Errorf("proto: TimerIndex: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Due: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: TimerIndex: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -3564,7 +3564,7 @@ func (m *Due) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Floor) UnmarshalVT(dAtA []byte) error {
+func (m *LogFloor) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3587,10 +3587,10 @@ func (m *Floor) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Floor: wiretype end group for non-group")
+			return fmt.Errorf("proto: LogFloor: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Floor: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: LogFloor: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3691,7 +3691,7 @@ func (m *Floor) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Past) UnmarshalVT(dAtA []byte) error {
+func (m *LogTimeBound) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3714,10 +3714,10 @@ func (m *Past) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Past: wiretype end group for non-group")
+			return fmt.Errorf("proto: LogTimeBound: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Past: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: LogTimeBound: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3780,7 +3780,7 @@ func (m *Past) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Stamped) UnmarshalVT(dAtA []byte) error {
+func (m *LastCommit) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3803,17 +3803,17 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Stamped: wiretype end group for non-group")
+			return fmt.Errorf("proto: LastCommit: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Stamped: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: LastCommit: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -3823,7 +3823,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Stamp |= uint64(b&0x7F) << shift
+				m.Revision |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -3878,7 +3878,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 			}
 		case 5:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Vouched", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ClockSynced", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -3895,7 +3895,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Vouched = bool(v != 0)
+			m.ClockSynced = bool(v != 0)
 		case 6:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Recall", wireType)
@@ -3918,7 +3918,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 			m.Recall = bool(v != 0)
 		case 7:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Followers", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Consumers", wireType)
 			}
 			var msglen int
 			for shift := uint(0); ; shift += 7 {
@@ -3945,16 +3945,16 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Followers = append(m.Followers, &Progress{})
-			if err := m.Followers[len(m.Followers)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			m.Consumers = append(m.Consumers, &ConsumerProgress{})
+			if err := m.Consumers[len(m.Consumers)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex
 		case 8:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Doubted", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field UntrustedSince", wireType)
 			}
-			m.Doubted = 0
+			m.UntrustedSince = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -3964,7 +3964,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Doubted |= int64(b&0x7F) << shift
+				m.UntrustedSince |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
@@ -3998,7 +3998,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Lags = append(m.Lags, &Lag{})
+			m.Lags = append(m.Lags, &ClockLag{})
 			if err := m.Lags[len(m.Lags)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
@@ -4025,7 +4025,7 @@ func (m *Stamped) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Lag) UnmarshalVT(dAtA []byte) error {
+func (m *ClockLag) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4048,10 +4048,10 @@ func (m *Lag) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Lag: wiretype end group for non-group")
+			return fmt.Errorf("proto: ClockLag: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Lag: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ClockLag: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -4133,7 +4133,7 @@ func (m *Lag) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Progress) UnmarshalVT(dAtA []byte) error {
+func (m *ConsumerProgress) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4156,15 +4156,15 @@ func (m *Progress) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Progress: wiretype end group for non-group")
+			return fmt.Errorf("proto: ConsumerProgress: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Progress: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ConsumerProgress: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Follower", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Consumer", wireType)
 			}
 			var stringLen uint64
 			for shift := uint(0); ; shift += 7 {
@@ -4192,7 +4192,7 @@ func (m *Progress) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Follower = string(dAtA[iNdEx:postIndex])
+			m.Consumer = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		case 2:
 			if wireType != 0 {
@@ -4969,7 +4969,7 @@ func (m *Inspection) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ClusterNote) UnmarshalVT(dAtA []byte) error {
+func (m *ClusterState) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4992,10 +4992,10 @@ func (m *ClusterNote) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ClusterNote: wiretype end group for non-group")
+			return fmt.Errorf("proto: ClusterState: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ClusterNote: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ClusterState: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -5054,7 +5054,7 @@ func (m *ClusterNote) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Tenanted) UnmarshalVT(dAtA []byte) error {
+func (m *TenantNumber) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5077,10 +5077,10 @@ func (m *Tenanted) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Tenanted: wiretype end group for non-group")
+			return fmt.Errorf("proto: TenantNumber: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Tenanted: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: TenantNumber: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:

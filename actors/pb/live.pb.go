@@ -94,7 +94,7 @@ type StartLiveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // From 60 to most_seconds of Own.
+	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // From 60 to max_seconds of Own.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -403,27 +403,27 @@ func (*StopLiveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{6}
 }
 
-type LiveNowRequest struct {
+type ListLiveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *LiveNowRequest) Reset() {
-	*x = LiveNowRequest{}
+func (x *ListLiveRequest) Reset() {
+	*x = ListLiveRequest{}
 	mi := &file_actors_feature_live_live_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LiveNowRequest) String() string {
+func (x *ListLiveRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LiveNowRequest) ProtoMessage() {}
+func (*ListLiveRequest) ProtoMessage() {}
 
-func (x *LiveNowRequest) ProtoReflect() protoreflect.Message {
+func (x *ListLiveRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_live_live_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -435,39 +435,39 @@ func (x *LiveNowRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LiveNowRequest.ProtoReflect.Descriptor instead.
-func (*LiveNowRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListLiveRequest.ProtoReflect.Descriptor instead.
+func (*ListLiveRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *LiveNowRequest) GetConversationId() uint64 {
+func (x *ListLiveRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type LiveNowResponse struct {
+type ListLiveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Live          []*LiveItem            `protobuf:"bytes,1,rep,name=live,proto3" json:"live,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LiveNowResponse) Reset() {
-	*x = LiveNowResponse{}
+func (x *ListLiveResponse) Reset() {
+	*x = ListLiveResponse{}
 	mi := &file_actors_feature_live_live_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LiveNowResponse) String() string {
+func (x *ListLiveResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LiveNowResponse) ProtoMessage() {}
+func (*ListLiveResponse) ProtoMessage() {}
 
-func (x *LiveNowResponse) ProtoReflect() protoreflect.Message {
+func (x *ListLiveResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_live_live_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -479,12 +479,12 @@ func (x *LiveNowResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LiveNowResponse.ProtoReflect.Descriptor instead.
-func (*LiveNowResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ListLiveResponse.ProtoReflect.Descriptor instead.
+func (*ListLiveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *LiveNowResponse) GetLive() []*LiveItem {
+func (x *ListLiveResponse) GetLive() []*LiveItem {
 	if x != nil {
 		return x.Live
 	}
@@ -624,7 +624,7 @@ func (*OwnLiveRequest) Descriptor() ([]byte, []int) {
 type OwnLiveResponse struct {
 	state         protoimpl.MessageState  `protogen:"open.v1"`
 	Live          []*OwnLiveResponse_Item `protobuf:"bytes,1,rep,name=live,proto3" json:"live,omitempty"`
-	MostSeconds   uint32                  `protobuf:"varint,2,opt,name=most_seconds,json=mostSeconds,proto3" json:"most_seconds,omitempty"` // That Start accepts; 0: this server has no live locations.
+	MaxSeconds    uint32                  `protobuf:"varint,2,opt,name=max_seconds,json=maxSeconds,proto3" json:"max_seconds,omitempty"` // That Start accepts; 0: this server has no live locations.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -666,9 +666,9 @@ func (x *OwnLiveResponse) GetLive() []*OwnLiveResponse_Item {
 	return nil
 }
 
-func (x *OwnLiveResponse) GetMostSeconds() uint32 {
+func (x *OwnLiveResponse) GetMaxSeconds() uint32 {
 	if x != nil {
-		return x.MostSeconds
+		return x.MaxSeconds
 	}
 	return 0
 }
@@ -1070,9 +1070,9 @@ type LiveSource struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Device string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
 	// Up to which second its tokens were dead when it began. If that changes, it was signed out.
-	DeadThrough   int64 `protobuf:"varint,2,opt,name=dead_through,json=deadThrough,proto3" json:"dead_through,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RevokedThrough int64 `protobuf:"varint,2,opt,name=revoked_through,json=revokedThrough,proto3" json:"revoked_through,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LiveSource) Reset() {
@@ -1112,9 +1112,9 @@ func (x *LiveSource) GetDevice() string {
 	return ""
 }
 
-func (x *LiveSource) GetDeadThrough() int64 {
+func (x *LiveSource) GetRevokedThrough() int64 {
 	if x != nil {
-		return x.DeadThrough
+		return x.RevokedThrough
 	}
 	return 0
 }
@@ -1622,10 +1622,10 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\x12\n" +
-	"\x10StopLiveResponse\"9\n" +
-	"\x0eLiveNowRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"8\n" +
-	"\x0fLiveNowResponse\x12%\n" +
+	"\x10StopLiveResponse\":\n" +
+	"\x0fListLiveRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +
+	"\x10ListLiveResponse\x12%\n" +
 	"\x04live\x18\x01 \x03(\v2\x11.kith.v1.LiveItemR\x04live\"\xb4\x01\n" +
 	"\bLiveItem\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
@@ -1635,10 +1635,11 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x15\n" +
 	"\x06near_m\x18\x06 \x01(\rR\x05nearM\x12\x16\n" +
 	"\x06unseen\x18\a \x01(\bR\x06unseen\"\x10\n" +
-	"\x0eOwnLiveRequest\"\xd4\x01\n" +
+	"\x0eOwnLiveRequest\"\xd2\x01\n" +
 	"\x0fOwnLiveResponse\x121\n" +
-	"\x04live\x18\x01 \x03(\v2\x1d.kith.v1.OwnLiveResponse.ItemR\x04live\x12!\n" +
-	"\fmost_seconds\x18\x02 \x01(\rR\vmostSeconds\x1ak\n" +
+	"\x04live\x18\x01 \x03(\v2\x1d.kith.v1.OwnLiveResponse.ItemR\x04live\x12\x1f\n" +
+	"\vmax_seconds\x18\x02 \x01(\rR\n" +
+	"maxSeconds\x1ak\n" +
 	"\x04Item\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x14\n" +
@@ -1664,11 +1665,11 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x05among\x18\x03 \x03(\tR\x05among\"A\n" +
 	"\x13LiveViewersResponse\x12\x14\n" +
 	"\x05lasts\x18\x01 \x01(\bR\x05lasts\x12\x14\n" +
-	"\x05users\x18\x02 \x03(\x04R\x05users\"M\n" +
+	"\x05users\x18\x02 \x03(\x04R\x05users\"S\n" +
 	"\n" +
 	"LiveSource\x12\x16\n" +
-	"\x06device\x18\x01 \x01(\tR\x06device\x12'\n" +
-	"\fdead_through\x18\x02 \x01(\x03B\x04\xb0\xb5\x18\x01R\vdeadThrough\"T\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12-\n" +
+	"\x0frevoked_through\x18\x02 \x01(\x03B\x04\xb0\xb5\x18\x01R\x0erevokedThrough\"T\n" +
 	"\tLiveMoved\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12(\n" +
 	"\x05point\x18\x02 \x01(\v2\x12.kith.v1.LivePointR\x05point:\v\x92\xb5\x18\a\b\xa0\x04\x10\x03\x18\x01\"^\n" +
@@ -1695,12 +1696,12 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\fOwnLiveShare\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x03 \x01(\tR\x06device:~\x9a\xb5\x18z\b\xc1\x02\x1a_to show them where they share a live location, and to end it with their consent or their device*\x04live0\x01@\x01J\x01\x04X\x01r\x05until2\x85\x06\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device:~\x9a\xb5\x18z\b\xc1\x02\x1a_to show them where they share a live location, and to end it with their consent or their device*\x04live0\x01@\x01J\x01\x04X\x01r\x05until2\x88\x06\n" +
 	"\x04Live\x12Y\n" +
 	"\x05Start\x12\x19.kith.v1.StartLiveRequest\x1a\x1a.kith.v1.StartLiveResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12\\\n" +
 	"\x04Move\x12\x18.kith.v1.MoveLiveRequest\x1a\x19.kith.v1.MoveLiveResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id8\x88'@\x01\x88\x01\x01\x12\\\n" +
-	"\x04Stop\x12\x18.kith.v1.StopLiveRequest\x1a\x19.kith.v1.StopLiveResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id0\x01@\x01H\x01P\x01\x12V\n" +
-	"\x03Now\x12\x17.kith.v1.LiveNowRequest\x1a\x18.kith.v1.LiveNowResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12E\n" +
+	"\x04Stop\x12\x18.kith.v1.StopLiveRequest\x1a\x19.kith.v1.StopLiveResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id0\x01@\x01H\x01P\x01\x12Y\n" +
+	"\x04List\x12\x18.kith.v1.ListLiveRequest\x1a\x19.kith.v1.ListLiveResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12E\n" +
 	"\x03Own\x12\x17.kith.v1.OwnLiveRequest\x1a\x18.kith.v1.OwnLiveResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12F\n" +
 	"\x03End\x12\x17.kith.v1.EndLiveRequest\x1a\x18.kith.v1.EndLiveResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
 	"\bMayStart\x12\x1c.kith.v1.MayStartLiveRequest\x1a\x1d.kith.v1.MayStartLiveResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12I\n" +
@@ -1728,8 +1729,8 @@ var file_actors_feature_live_live_proto_goTypes = []any{
 	(*MoveLiveResponse)(nil),     // 4: kith.v1.MoveLiveResponse
 	(*StopLiveRequest)(nil),      // 5: kith.v1.StopLiveRequest
 	(*StopLiveResponse)(nil),     // 6: kith.v1.StopLiveResponse
-	(*LiveNowRequest)(nil),       // 7: kith.v1.LiveNowRequest
-	(*LiveNowResponse)(nil),      // 8: kith.v1.LiveNowResponse
+	(*ListLiveRequest)(nil),      // 7: kith.v1.ListLiveRequest
+	(*ListLiveResponse)(nil),     // 8: kith.v1.ListLiveResponse
 	(*LiveItem)(nil),             // 9: kith.v1.LiveItem
 	(*OwnLiveRequest)(nil),       // 10: kith.v1.OwnLiveRequest
 	(*OwnLiveResponse)(nil),      // 11: kith.v1.OwnLiveResponse
@@ -1753,7 +1754,7 @@ var file_actors_feature_live_live_proto_goTypes = []any{
 }
 var file_actors_feature_live_live_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.MoveLiveRequest.point:type_name -> kith.v1.LivePoint
-	9,  // 1: kith.v1.LiveNowResponse.live:type_name -> kith.v1.LiveItem
+	9,  // 1: kith.v1.ListLiveResponse.live:type_name -> kith.v1.LiveItem
 	0,  // 2: kith.v1.LiveItem.point:type_name -> kith.v1.LivePoint
 	27, // 3: kith.v1.OwnLiveResponse.live:type_name -> kith.v1.OwnLiveResponse.Item
 	20, // 4: kith.v1.MayStartLiveResponse.source:type_name -> kith.v1.LiveSource
@@ -1766,7 +1767,7 @@ var file_actors_feature_live_live_proto_depIdxs = []int32{
 	1,  // 11: kith.v1.Live.Start:input_type -> kith.v1.StartLiveRequest
 	3,  // 12: kith.v1.Live.Move:input_type -> kith.v1.MoveLiveRequest
 	5,  // 13: kith.v1.Live.Stop:input_type -> kith.v1.StopLiveRequest
-	7,  // 14: kith.v1.Live.Now:input_type -> kith.v1.LiveNowRequest
+	7,  // 14: kith.v1.Live.List:input_type -> kith.v1.ListLiveRequest
 	10, // 15: kith.v1.Live.Own:input_type -> kith.v1.OwnLiveRequest
 	12, // 16: kith.v1.Live.End:input_type -> kith.v1.EndLiveRequest
 	14, // 17: kith.v1.Live.MayStart:input_type -> kith.v1.MayStartLiveRequest
@@ -1775,7 +1776,7 @@ var file_actors_feature_live_live_proto_depIdxs = []int32{
 	2,  // 20: kith.v1.Live.Start:output_type -> kith.v1.StartLiveResponse
 	4,  // 21: kith.v1.Live.Move:output_type -> kith.v1.MoveLiveResponse
 	6,  // 22: kith.v1.Live.Stop:output_type -> kith.v1.StopLiveResponse
-	8,  // 23: kith.v1.Live.Now:output_type -> kith.v1.LiveNowResponse
+	8,  // 23: kith.v1.Live.List:output_type -> kith.v1.ListLiveResponse
 	11, // 24: kith.v1.Live.Own:output_type -> kith.v1.OwnLiveResponse
 	13, // 25: kith.v1.Live.End:output_type -> kith.v1.EndLiveResponse
 	15, // 26: kith.v1.Live.MayStart:output_type -> kith.v1.MayStartLiveResponse

@@ -57,21 +57,21 @@ func (m *StopLiveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *StopLiveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *StopLiveResponse) CloneVT() *StopLiveResponse { return ProtoClone(m).(*StopLiveResponse) }
 
-func (m *LiveNowRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LiveNowRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LiveNowRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListLiveRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListLiveRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListLiveRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LiveNowRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LiveNowRequest) CloneVT() *LiveNowRequest   { return ProtoClone(m).(*LiveNowRequest) }
+func (m *ListLiveRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListLiveRequest) CloneVT() *ListLiveRequest  { return ProtoClone(m).(*ListLiveRequest) }
 
-func (m *LiveNowResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LiveNowResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LiveNowResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ListLiveResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListLiveResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListLiveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LiveNowResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LiveNowResponse) CloneVT() *LiveNowResponse  { return ProtoClone(m).(*LiveNowResponse) }
+func (m *ListLiveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListLiveResponse) CloneVT() *ListLiveResponse { return ProtoClone(m).(*ListLiveResponse) }
 
 func (m *LiveItem) SizeVT() int                                  { return ProtoSize(m) }
 func (m *LiveItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

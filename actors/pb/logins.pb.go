@@ -91,8 +91,8 @@ func (Ticket_Use) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// Proved is a proof that the gateway has found right.
-type Proved struct {
+// VerifiedProof is a proof that the gateway has found right.
+type VerifiedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
 	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // Of the challenge. Each is used once.
@@ -102,20 +102,20 @@ type Proved struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Proved) Reset() {
-	*x = Proved{}
+func (x *VerifiedProof) Reset() {
+	*x = VerifiedProof{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Proved) String() string {
+func (x *VerifiedProof) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Proved) ProtoMessage() {}
+func (*VerifiedProof) ProtoMessage() {}
 
-func (x *Proved) ProtoReflect() protoreflect.Message {
+func (x *VerifiedProof) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -127,33 +127,33 @@ func (x *Proved) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Proved.ProtoReflect.Descriptor instead.
-func (*Proved) Descriptor() ([]byte, []int) {
+// Deprecated: Use VerifiedProof.ProtoReflect.Descriptor instead.
+func (*VerifiedProof) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Proved) GetCredential() *Credential {
+func (x *VerifiedProof) GetCredential() *Credential {
 	if x != nil {
 		return x.Credential
 	}
 	return nil
 }
 
-func (x *Proved) GetId() uint64 {
+func (x *VerifiedProof) GetId() uint64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *Proved) GetWrongTries() uint32 {
+func (x *VerifiedProof) GetWrongTries() uint32 {
 	if x != nil {
 		return x.WrongTries
 	}
 	return 0
 }
 
-func (x *Proved) GetNewSimCard() bool {
+func (x *VerifiedProof) GetNewSimCard() bool {
 	if x != nil {
 		return x.NewSimCard
 	}
@@ -167,7 +167,7 @@ type Ticket struct {
 	Use           Ticket_Use             `protobuf:"varint,1,opt,name=use,proto3,enum=kith.v1.Ticket_Use" json:"use,omitempty"`
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // The only one that may use it.
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`  // Unix seconds.
-	Proves        *Proved                `protobuf:"bytes,4,opt,name=proves,proto3" json:"proves,omitempty"`
+	Proves        *VerifiedProof         `protobuf:"bytes,4,opt,name=proves,proto3" json:"proves,omitempty"`
 	UserId        string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,6,opt,name=rotations,proto3" json:"rotations,omitempty"`
 	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"` // They depend on the use.
@@ -227,7 +227,7 @@ func (x *Ticket) GetUntil() int64 {
 	return 0
 }
 
-func (x *Ticket) GetProves() *Proved {
+func (x *Ticket) GetProves() *VerifiedProof {
 	if x != nil {
 		return x.Proves
 	}
@@ -266,7 +266,7 @@ type BeginAttemptRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`
-	Way           Credential_Way         `protobuf:"varint,3,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
+	Method        Credential_Method      `protobuf:"varint,3,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
 	Known         bool                   `protobuf:"varint,4,opt,name=known,proto3" json:"known,omitempty"` // The device has signed in to this name's account before.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -316,11 +316,11 @@ func (x *BeginAttemptRequest) GetId() uint64 {
 	return 0
 }
 
-func (x *BeginAttemptRequest) GetWay() Credential_Way {
+func (x *BeginAttemptRequest) GetMethod() Credential_Method {
 	if x != nil {
-		return x.Way
+		return x.Method
 	}
-	return Credential_WAY_UNSPECIFIED
+	return Credential_METHOD_UNSPECIFIED
 }
 
 func (x *BeginAttemptRequest) GetKnown() bool {
@@ -332,7 +332,7 @@ func (x *BeginAttemptRequest) GetKnown() bool {
 
 type BeginAttemptResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	AgainIn uint32                 `protobuf:"varint,1,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`
+	RetryIn uint32                 `protobuf:"varint,1,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`
 	// The short codes of the day are used up. This is the id of a long one: that of the request, or of an
 	// earlier one, whose code was sent already.
 	LongId        uint64 `protobuf:"fixed64,2,opt,name=long_id,json=longId,proto3" json:"long_id,omitempty"`
@@ -370,9 +370,9 @@ func (*BeginAttemptResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *BeginAttemptResponse) GetAgainIn() uint32 {
+func (x *BeginAttemptResponse) GetRetryIn() uint32 {
 	if x != nil {
-		return x.AgainIn
+		return x.RetryIn
 	}
 	return 0
 }
@@ -705,7 +705,7 @@ func (x *NameHolderResponse) GetFormerUserIds() []string {
 	return nil
 }
 
-type HoldNameRequest struct {
+type ClaimLoginNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // The user who loses it.
@@ -714,20 +714,20 @@ type HoldNameRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldNameRequest) Reset() {
-	*x = HoldNameRequest{}
+func (x *ClaimLoginNameRequest) Reset() {
+	*x = ClaimLoginNameRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldNameRequest) String() string {
+func (x *ClaimLoginNameRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldNameRequest) ProtoMessage() {}
+func (*ClaimLoginNameRequest) ProtoMessage() {}
 
-func (x *HoldNameRequest) ProtoReflect() protoreflect.Message {
+func (x *ClaimLoginNameRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -739,53 +739,53 @@ func (x *HoldNameRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldNameRequest.ProtoReflect.Descriptor instead.
-func (*HoldNameRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimLoginNameRequest.ProtoReflect.Descriptor instead.
+func (*ClaimLoginNameRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *HoldNameRequest) GetName() string {
+func (x *ClaimLoginNameRequest) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *HoldNameRequest) GetReplaces() string {
+func (x *ClaimLoginNameRequest) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
 	}
 	return ""
 }
 
-func (x *HoldNameRequest) GetReserve() bool {
+func (x *ClaimLoginNameRequest) GetReserve() bool {
 	if x != nil {
 		return x.Reserve
 	}
 	return false
 }
 
-type HoldNameResponse struct {
+type ClaimLoginNameResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldNameResponse) Reset() {
-	*x = HoldNameResponse{}
+func (x *ClaimLoginNameResponse) Reset() {
+	*x = ClaimLoginNameResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldNameResponse) String() string {
+func (x *ClaimLoginNameResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldNameResponse) ProtoMessage() {}
+func (*ClaimLoginNameResponse) ProtoMessage() {}
 
-func (x *HoldNameResponse) ProtoReflect() protoreflect.Message {
+func (x *ClaimLoginNameResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -797,12 +797,12 @@ func (x *HoldNameResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldNameResponse.ProtoReflect.Descriptor instead.
-func (*HoldNameResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimLoginNameResponse.ProtoReflect.Descriptor instead.
+func (*ClaimLoginNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *HoldNameResponse) GetUserId() string {
+func (x *ClaimLoginNameResponse) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
@@ -897,7 +897,7 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{13}
 }
 
-type LeaveNameRequest struct {
+type SetFormerHolderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds; 0: it cannot any more.
@@ -906,20 +906,20 @@ type LeaveNameRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LeaveNameRequest) Reset() {
-	*x = LeaveNameRequest{}
+func (x *SetFormerHolderRequest) Reset() {
+	*x = SetFormerHolderRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeaveNameRequest) String() string {
+func (x *SetFormerHolderRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeaveNameRequest) ProtoMessage() {}
+func (*SetFormerHolderRequest) ProtoMessage() {}
 
-func (x *LeaveNameRequest) ProtoReflect() protoreflect.Message {
+func (x *SetFormerHolderRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -931,52 +931,52 @@ func (x *LeaveNameRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeaveNameRequest.ProtoReflect.Descriptor instead.
-func (*LeaveNameRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetFormerHolderRequest.ProtoReflect.Descriptor instead.
+func (*SetFormerHolderRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *LeaveNameRequest) GetUserId() string {
+func (x *SetFormerHolderRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *LeaveNameRequest) GetUntil() int64 {
+func (x *SetFormerHolderRequest) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *LeaveNameRequest) GetAddedAt() int64 {
+func (x *SetFormerHolderRequest) GetAddedAt() int64 {
 	if x != nil {
 		return x.AddedAt
 	}
 	return 0
 }
 
-type LeaveNameResponse struct {
+type SetFormerHolderResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LeaveNameResponse) Reset() {
-	*x = LeaveNameResponse{}
+func (x *SetFormerHolderResponse) Reset() {
+	*x = SetFormerHolderResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeaveNameResponse) String() string {
+func (x *SetFormerHolderResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeaveNameResponse) ProtoMessage() {}
+func (*SetFormerHolderResponse) ProtoMessage() {}
 
-func (x *LeaveNameResponse) ProtoReflect() protoreflect.Message {
+func (x *SetFormerHolderResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -988,8 +988,8 @@ func (x *LeaveNameResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeaveNameResponse.ProtoReflect.Descriptor instead.
-func (*LeaveNameResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetFormerHolderResponse.ProtoReflect.Descriptor instead.
+func (*SetFormerHolderResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{15}
 }
 
@@ -1073,26 +1073,26 @@ func (*BarNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{17}
 }
 
-type LookAtLoginRequest struct {
+type GetLoginStateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookAtLoginRequest) Reset() {
-	*x = LookAtLoginRequest{}
+func (x *GetLoginStateRequest) Reset() {
+	*x = GetLoginStateRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookAtLoginRequest) String() string {
+func (x *GetLoginStateRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookAtLoginRequest) ProtoMessage() {}
+func (*GetLoginStateRequest) ProtoMessage() {}
 
-func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
+func (x *GetLoginStateRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1104,12 +1104,12 @@ func (x *LookAtLoginRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookAtLoginRequest.ProtoReflect.Descriptor instead.
-func (*LookAtLoginRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetLoginStateRequest.ProtoReflect.Descriptor instead.
+func (*GetLoginStateRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{18}
 }
 
-type LookAtLoginResponse struct {
+type GetLoginStateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credentials   []*Credential          `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
 	Known         bool                   `protobuf:"varint,2,opt,name=known,proto3" json:"known,omitempty"`     // The device.
@@ -1124,20 +1124,20 @@ type LookAtLoginResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookAtLoginResponse) Reset() {
-	*x = LookAtLoginResponse{}
+func (x *GetLoginStateResponse) Reset() {
+	*x = GetLoginStateResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookAtLoginResponse) String() string {
+func (x *GetLoginStateResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookAtLoginResponse) ProtoMessage() {}
+func (*GetLoginStateResponse) ProtoMessage() {}
 
-func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
+func (x *GetLoginStateResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1149,68 +1149,68 @@ func (x *LookAtLoginResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookAtLoginResponse.ProtoReflect.Descriptor instead.
-func (*LookAtLoginResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetLoginStateResponse.ProtoReflect.Descriptor instead.
+func (*GetLoginStateResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *LookAtLoginResponse) GetCredentials() []*Credential {
+func (x *GetLoginStateResponse) GetCredentials() []*Credential {
 	if x != nil {
 		return x.Credentials
 	}
 	return nil
 }
 
-func (x *LookAtLoginResponse) GetKnown() bool {
+func (x *GetLoginStateResponse) GetKnown() bool {
 	if x != nil {
 		return x.Known
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetDormant() bool {
+func (x *GetLoginStateResponse) GetDormant() bool {
 	if x != nil {
 		return x.Dormant
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetExists() bool {
+func (x *GetLoginStateResponse) GetExists() bool {
 	if x != nil {
 		return x.Exists
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetErased() bool {
+func (x *GetLoginStateResponse) GetErased() bool {
 	if x != nil {
 		return x.Erased
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetFormer() *FormerName {
+func (x *GetLoginStateResponse) GetFormer() *FormerName {
 	if x != nil {
 		return x.Former
 	}
 	return nil
 }
 
-func (x *LookAtLoginResponse) GetKeptOut() bool {
+func (x *GetLoginStateResponse) GetKeptOut() bool {
 	if x != nil {
 		return x.KeptOut
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetUrgent() bool {
+func (x *GetLoginStateResponse) GetUrgent() bool {
 	if x != nil {
 		return x.Urgent
 	}
 	return false
 }
 
-func (x *LookAtLoginResponse) GetUsername() string {
+func (x *GetLoginStateResponse) GetUsername() string {
 	if x != nil {
 		return x.Username
 	}
@@ -1297,10 +1297,10 @@ func (*CreateAccountResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{21}
 }
 
-type EnterRequest struct {
+type SignInDeviceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	First         *Proved                `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
-	Second        *Proved                `protobuf:"bytes,2,opt,name=second,proto3" json:"second,omitempty"`
+	First         *VerifiedProof         `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Second        *VerifiedProof         `protobuf:"bytes,2,opt,name=second,proto3" json:"second,omitempty"`
 	Create        bool                   `protobuf:"varint,3,opt,name=create,proto3" json:"create,omitempty"` // If there is no account, create it with the first credential.
 	Model         string                 `protobuf:"bytes,4,opt,name=model,proto3" json:"model,omitempty"`
 	Os            string                 `protobuf:"bytes,5,opt,name=os,proto3" json:"os,omitempty"`
@@ -1309,26 +1309,26 @@ type EnterRequest struct {
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
 	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
-	TakeBack      bool                   `protobuf:"varint,11,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"` // The first credential may then be a former one.
-	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"`                  // With take_back, as in HoldNameRequest.
+	Reclaim       bool                   `protobuf:"varint,11,opt,name=reclaim,proto3" json:"reclaim,omitempty"`  // The first credential may then be a former one.
+	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // With reclaim, as in ClaimLoginNameRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EnterRequest) Reset() {
-	*x = EnterRequest{}
+func (x *SignInDeviceRequest) Reset() {
+	*x = SignInDeviceRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EnterRequest) String() string {
+func (x *SignInDeviceRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EnterRequest) ProtoMessage() {}
+func (*SignInDeviceRequest) ProtoMessage() {}
 
-func (x *EnterRequest) ProtoReflect() protoreflect.Message {
+func (x *SignInDeviceRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1340,89 +1340,89 @@ func (x *EnterRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EnterRequest.ProtoReflect.Descriptor instead.
-func (*EnterRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SignInDeviceRequest.ProtoReflect.Descriptor instead.
+func (*SignInDeviceRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *EnterRequest) GetFirst() *Proved {
+func (x *SignInDeviceRequest) GetFirst() *VerifiedProof {
 	if x != nil {
 		return x.First
 	}
 	return nil
 }
 
-func (x *EnterRequest) GetSecond() *Proved {
+func (x *SignInDeviceRequest) GetSecond() *VerifiedProof {
 	if x != nil {
 		return x.Second
 	}
 	return nil
 }
 
-func (x *EnterRequest) GetCreate() bool {
+func (x *SignInDeviceRequest) GetCreate() bool {
 	if x != nil {
 		return x.Create
 	}
 	return false
 }
 
-func (x *EnterRequest) GetModel() string {
+func (x *SignInDeviceRequest) GetModel() string {
 	if x != nil {
 		return x.Model
 	}
 	return ""
 }
 
-func (x *EnterRequest) GetOs() string {
+func (x *SignInDeviceRequest) GetOs() string {
 	if x != nil {
 		return x.Os
 	}
 	return ""
 }
 
-func (x *EnterRequest) GetApp() string {
+func (x *SignInDeviceRequest) GetApp() string {
 	if x != nil {
 		return x.App
 	}
 	return ""
 }
 
-func (x *EnterRequest) GetNetwork() string {
+func (x *SignInDeviceRequest) GetNetwork() string {
 	if x != nil {
 		return x.Network
 	}
 	return ""
 }
 
-func (x *EnterRequest) GetCity() string {
+func (x *SignInDeviceRequest) GetCity() string {
 	if x != nil {
 		return x.City
 	}
 	return ""
 }
 
-func (x *EnterRequest) GetRegion() *Region {
+func (x *SignInDeviceRequest) GetRegion() *Region {
 	if x != nil {
 		return x.Region
 	}
 	return nil
 }
 
-func (x *EnterRequest) GetDataCentre() bool {
+func (x *SignInDeviceRequest) GetDataCentre() bool {
 	if x != nil {
 		return x.DataCentre
 	}
 	return false
 }
 
-func (x *EnterRequest) GetTakeBack() bool {
+func (x *SignInDeviceRequest) GetReclaim() bool {
 	if x != nil {
-		return x.TakeBack
+		return x.Reclaim
 	}
 	return false
 }
 
-func (x *EnterRequest) GetReplaces() string {
+func (x *SignInDeviceRequest) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
 	}
@@ -1490,7 +1490,7 @@ func (x *Region) GetRadiusKm() uint32 {
 	return 0
 }
 
-type EnterResponse struct {
+type SignInDeviceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the access token, in Unix milliseconds; 0: the proofs are not enough.
 	Created       bool                   `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"`
@@ -1500,20 +1500,20 @@ type EnterResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EnterResponse) Reset() {
-	*x = EnterResponse{}
+func (x *SignInDeviceResponse) Reset() {
+	*x = SignInDeviceResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EnterResponse) String() string {
+func (x *SignInDeviceResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EnterResponse) ProtoMessage() {}
+func (*SignInDeviceResponse) ProtoMessage() {}
 
-func (x *EnterResponse) ProtoReflect() protoreflect.Message {
+func (x *SignInDeviceResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1525,33 +1525,33 @@ func (x *EnterResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EnterResponse.ProtoReflect.Descriptor instead.
-func (*EnterResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SignInDeviceResponse.ProtoReflect.Descriptor instead.
+func (*SignInDeviceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *EnterResponse) GetIssuedAt() int64 {
+func (x *SignInDeviceResponse) GetIssuedAt() int64 {
 	if x != nil {
 		return x.IssuedAt
 	}
 	return 0
 }
 
-func (x *EnterResponse) GetCreated() bool {
+func (x *SignInDeviceResponse) GetCreated() bool {
 	if x != nil {
 		return x.Created
 	}
 	return false
 }
 
-func (x *EnterResponse) GetSecondFactor() *SecondFactor {
+func (x *SignInDeviceResponse) GetSecondFactor() *SecondFactor {
 	if x != nil {
 		return x.SecondFactor
 	}
 	return nil
 }
 
-func (x *EnterResponse) GetDormant() bool {
+func (x *SignInDeviceResponse) GetDormant() bool {
 	if x != nil {
 		return x.Dormant
 	}
@@ -1628,7 +1628,7 @@ func (x *RotateRequest) GetElsewhere() bool {
 
 type RotateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // As in EnterResponse; 0: the device was signed out just now.
+	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // As in SignInDeviceResponse; 0: the device was signed out just now.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1672,7 +1672,7 @@ func (x *RotateResponse) GetIssuedAt() int64 {
 
 type ConfirmLoginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
+	Proved        *VerifiedProof         `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
 	Number        bool                   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // As in ConfirmIdentityRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1708,7 +1708,7 @@ func (*ConfirmLoginRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *ConfirmLoginRequest) GetProved() *Proved {
+func (x *ConfirmLoginRequest) GetProved() *VerifiedProof {
 	if x != nil {
 		return x.Proved
 	}
@@ -1758,30 +1758,30 @@ func (*ConfirmLoginResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{28}
 }
 
-type KeepCredentialRequest struct {
+type StoreCredentialRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
-	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`                        // As in HoldNameRequest.
+	Proved        *VerifiedProof         `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
+	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`                        // As in ClaimLoginNameRequest.
 	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`                         // The caller has shown the secret of their device, and not only its token.
 	NumberLost    bool                   `protobuf:"varint,4,opt,name=number_lost,json=numberLost,proto3" json:"number_lost,omitempty"` // As in AddCredentialRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeepCredentialRequest) Reset() {
-	*x = KeepCredentialRequest{}
+func (x *StoreCredentialRequest) Reset() {
+	*x = StoreCredentialRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepCredentialRequest) String() string {
+func (x *StoreCredentialRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepCredentialRequest) ProtoMessage() {}
+func (*StoreCredentialRequest) ProtoMessage() {}
 
-func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
+func (x *StoreCredentialRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1793,59 +1793,59 @@ func (x *KeepCredentialRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepCredentialRequest.ProtoReflect.Descriptor instead.
-func (*KeepCredentialRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoreCredentialRequest.ProtoReflect.Descriptor instead.
+func (*StoreCredentialRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *KeepCredentialRequest) GetProved() *Proved {
+func (x *StoreCredentialRequest) GetProved() *VerifiedProof {
 	if x != nil {
 		return x.Proved
 	}
 	return nil
 }
 
-func (x *KeepCredentialRequest) GetReplaces() string {
+func (x *StoreCredentialRequest) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
 	}
 	return ""
 }
 
-func (x *KeepCredentialRequest) GetPresent() bool {
+func (x *StoreCredentialRequest) GetPresent() bool {
 	if x != nil {
 		return x.Present
 	}
 	return false
 }
 
-func (x *KeepCredentialRequest) GetNumberLost() bool {
+func (x *StoreCredentialRequest) GetNumberLost() bool {
 	if x != nil {
 		return x.NumberLost
 	}
 	return false
 }
 
-type KeepCredentialResponse struct {
+type StoreCredentialResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeepCredentialResponse) Reset() {
-	*x = KeepCredentialResponse{}
+func (x *StoreCredentialResponse) Reset() {
+	*x = StoreCredentialResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeepCredentialResponse) String() string {
+func (x *StoreCredentialResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeepCredentialResponse) ProtoMessage() {}
+func (*StoreCredentialResponse) ProtoMessage() {}
 
-func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
+func (x *StoreCredentialResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1857,32 +1857,32 @@ func (x *KeepCredentialResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeepCredentialResponse.ProtoReflect.Descriptor instead.
-func (*KeepCredentialResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoreCredentialResponse.ProtoReflect.Descriptor instead.
+func (*StoreCredentialResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{30}
 }
 
-type LoseCredentialRequest struct {
+type LoginNameLostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LoseCredentialRequest) Reset() {
-	*x = LoseCredentialRequest{}
+func (x *LoginNameLostRequest) Reset() {
+	*x = LoginNameLostRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LoseCredentialRequest) String() string {
+func (x *LoginNameLostRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LoseCredentialRequest) ProtoMessage() {}
+func (*LoginNameLostRequest) ProtoMessage() {}
 
-func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
+func (x *LoginNameLostRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1894,38 +1894,38 @@ func (x *LoseCredentialRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LoseCredentialRequest.ProtoReflect.Descriptor instead.
-func (*LoseCredentialRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use LoginNameLostRequest.ProtoReflect.Descriptor instead.
+func (*LoginNameLostRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *LoseCredentialRequest) GetName() string {
+func (x *LoginNameLostRequest) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-type LoseCredentialResponse struct {
+type LoginNameLostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LoseCredentialResponse) Reset() {
-	*x = LoseCredentialResponse{}
+func (x *LoginNameLostResponse) Reset() {
+	*x = LoginNameLostResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LoseCredentialResponse) String() string {
+func (x *LoginNameLostResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LoseCredentialResponse) ProtoMessage() {}
+func (*LoginNameLostResponse) ProtoMessage() {}
 
-func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
+func (x *LoginNameLostResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1937,8 +1937,8 @@ func (x *LoseCredentialResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LoseCredentialResponse.ProtoReflect.Descriptor instead.
-func (*LoseCredentialResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use LoginNameLostResponse.ProtoReflect.Descriptor instead.
+func (*LoginNameLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{32}
 }
 
@@ -2096,7 +2096,7 @@ func (*RemindOfDeviceResponse) Descriptor() ([]byte, []int) {
 
 type AskResetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	First         *Proved                `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	First         *VerifiedProof         `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2131,7 +2131,7 @@ func (*AskResetRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{37}
 }
 
-func (x *AskResetRequest) GetFirst() *Proved {
+func (x *AskResetRequest) GetFirst() *VerifiedProof {
 	if x != nil {
 		return x.First
 	}
@@ -2430,26 +2430,26 @@ func (x *UsesNumberResponse) GetYes() bool {
 	return false
 }
 
-type EndTakeBackRequest struct {
+type FinishReclaimRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndTakeBackRequest) Reset() {
-	*x = EndTakeBackRequest{}
+func (x *FinishReclaimRequest) Reset() {
+	*x = FinishReclaimRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndTakeBackRequest) String() string {
+func (x *FinishReclaimRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndTakeBackRequest) ProtoMessage() {}
+func (*FinishReclaimRequest) ProtoMessage() {}
 
-func (x *EndTakeBackRequest) ProtoReflect() protoreflect.Message {
+func (x *FinishReclaimRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2461,31 +2461,31 @@ func (x *EndTakeBackRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndTakeBackRequest.ProtoReflect.Descriptor instead.
-func (*EndTakeBackRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use FinishReclaimRequest.ProtoReflect.Descriptor instead.
+func (*FinishReclaimRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{45}
 }
 
-type EndTakeBackResponse struct {
+type FinishReclaimResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EndTakeBackResponse) Reset() {
-	*x = EndTakeBackResponse{}
+func (x *FinishReclaimResponse) Reset() {
+	*x = FinishReclaimResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EndTakeBackResponse) String() string {
+func (x *FinishReclaimResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EndTakeBackResponse) ProtoMessage() {}
+func (*FinishReclaimResponse) ProtoMessage() {}
 
-func (x *EndTakeBackResponse) ProtoReflect() protoreflect.Message {
+func (x *FinishReclaimResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2497,32 +2497,32 @@ func (x *EndTakeBackResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EndTakeBackResponse.ProtoReflect.Descriptor instead.
-func (*EndTakeBackResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use FinishReclaimResponse.ProtoReflect.Descriptor instead.
+func (*FinishReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
-type ObjectToTakeBackRequest struct {
+type RejectReclaimRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Proved        *Proved                `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
+	Proved        *VerifiedProof         `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ObjectToTakeBackRequest) Reset() {
-	*x = ObjectToTakeBackRequest{}
+func (x *RejectReclaimRequest) Reset() {
+	*x = RejectReclaimRequest{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ObjectToTakeBackRequest) String() string {
+func (x *RejectReclaimRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ObjectToTakeBackRequest) ProtoMessage() {}
+func (*RejectReclaimRequest) ProtoMessage() {}
 
-func (x *ObjectToTakeBackRequest) ProtoReflect() protoreflect.Message {
+func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2534,38 +2534,38 @@ func (x *ObjectToTakeBackRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ObjectToTakeBackRequest.ProtoReflect.Descriptor instead.
-func (*ObjectToTakeBackRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RejectReclaimRequest.ProtoReflect.Descriptor instead.
+func (*RejectReclaimRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
 }
 
-func (x *ObjectToTakeBackRequest) GetProved() *Proved {
+func (x *RejectReclaimRequest) GetProved() *VerifiedProof {
 	if x != nil {
 		return x.Proved
 	}
 	return nil
 }
 
-type ObjectToTakeBackResponse struct {
+type RejectReclaimResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ObjectToTakeBackResponse) Reset() {
-	*x = ObjectToTakeBackResponse{}
+func (x *RejectReclaimResponse) Reset() {
+	*x = RejectReclaimResponse{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ObjectToTakeBackResponse) String() string {
+func (x *RejectReclaimResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ObjectToTakeBackResponse) ProtoMessage() {}
+func (*RejectReclaimResponse) ProtoMessage() {}
 
-func (x *ObjectToTakeBackResponse) ProtoReflect() protoreflect.Message {
+func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2577,8 +2577,8 @@ func (x *ObjectToTakeBackResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ObjectToTakeBackResponse.ProtoReflect.Descriptor instead.
-func (*ObjectToTakeBackResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RejectReclaimResponse.ProtoReflect.Descriptor instead.
+func (*RejectReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
@@ -2936,8 +2936,8 @@ func (x *KnownDevice) GetNumberConfirmedAt() int64 {
 	return 0
 }
 
-// A TakeBack waits, because the device that has asked for it has to.
-type TakeBack struct {
+// A Reclaim waits, because the device that has asked for it has to.
+type Reclaim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // The anchor.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                // The end of the wait, in Unix milliseconds.
@@ -2947,20 +2947,20 @@ type TakeBack struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBack) Reset() {
-	*x = TakeBack{}
+func (x *Reclaim) Reset() {
+	*x = Reclaim{}
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBack) String() string {
+func (x *Reclaim) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBack) ProtoMessage() {}
+func (*Reclaim) ProtoMessage() {}
 
-func (x *TakeBack) ProtoReflect() protoreflect.Message {
+func (x *Reclaim) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2972,33 +2972,33 @@ func (x *TakeBack) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBack.ProtoReflect.Descriptor instead.
-func (*TakeBack) Descriptor() ([]byte, []int) {
+// Deprecated: Use Reclaim.ProtoReflect.Descriptor instead.
+func (*Reclaim) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
-func (x *TakeBack) GetCredential() *Credential {
+func (x *Reclaim) GetCredential() *Credential {
 	if x != nil {
 		return x.Credential
 	}
 	return nil
 }
 
-func (x *TakeBack) GetAt() int64 {
+func (x *Reclaim) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *TakeBack) GetDevice() string {
+func (x *Reclaim) GetDevice() string {
 	if x != nil {
 		return x.Device
 	}
 	return ""
 }
 
-func (x *TakeBack) GetUnlocks() bool {
+func (x *Reclaim) GetUnlocks() bool {
 	if x != nil {
 		return x.Unlocks
 	}
@@ -3268,8 +3268,8 @@ var File_actors_feature_signin_logins_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x90\x01\n" +
-	"\x06Proved\x123\n" +
+	"\"actors/feature/signin/logins.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\x1a\"actors/feature/signin/signin.proto\"\x97\x01\n" +
+	"\rVerifiedProof\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x0e\n" +
@@ -3277,12 +3277,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vwrong_tries\x18\x03 \x01(\rR\n" +
 	"wrongTries\x12 \n" +
 	"\fnew_sim_card\x18\x04 \x01(\bR\n" +
-	"newSimCard\"\xfe\x02\n" +
+	"newSimCard\"\x85\x03\n" +
 	"\x06Ticket\x12%\n" +
 	"\x03use\x18\x01 \x01(\x0e2\x13.kith.v1.Ticket.UseR\x03use\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until\x12'\n" +
-	"\x06proves\x18\x04 \x01(\v2\x0f.kith.v1.ProvedR\x06proves\x12\x17\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12.\n" +
+	"\x06proves\x18\x04 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proves\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x1c\n" +
 	"\trotations\x18\x06 \x01(\x04R\trotations\x12\x14\n" +
 	"\x05notes\x18\a \x03(\tR\x05notes\x12\x1b\n" +
@@ -3298,14 +3298,14 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\bAPPROVAL\x10\a\x12\n" +
 	"\n" +
 	"\x06SECOND\x10\b\x12\v\n" +
-	"\aREFRESH\x10\t\"z\n" +
+	"\aREFRESH\x10\t\"\x83\x01\n" +
 	"\x13BeginAttemptRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x06R\x02id\x12)\n" +
-	"\x03way\x18\x03 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x14\n" +
+	"\x02id\x18\x02 \x01(\x06R\x02id\x122\n" +
+	"\x06method\x18\x03 \x01(\x0e2\x1a.kith.v1.Credential.MethodR\x06method\x12\x14\n" +
 	"\x05known\x18\x04 \x01(\bR\x05known\"J\n" +
 	"\x14BeginAttemptResponse\x12\x19\n" +
-	"\bagain_in\x18\x01 \x01(\rR\aagainIn\x12\x17\n" +
+	"\bretry_in\x18\x01 \x01(\rR\aretryIn\x12\x17\n" +
 	"\along_id\x18\x02 \x01(\x06R\x06longId\"J\n" +
 	"\x0eTryCodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
@@ -3326,27 +3326,27 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\bR\breserved\x12!\n" +
 	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\x12&\n" +
-	"\x0fformer_user_ids\x18\x04 \x03(\tR\rformerUserIds\"[\n" +
-	"\x0fHoldNameRequest\x12\x12\n" +
+	"\x0fformer_user_ids\x18\x04 \x03(\tR\rformerUserIds\"a\n" +
+	"\x15ClaimLoginNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
-	"\areserve\x18\x03 \x01(\bR\areserve\"+\n" +
-	"\x10HoldNameResponse\x12\x17\n" +
+	"\areserve\x18\x03 \x01(\bR\areserve\"1\n" +
+	"\x16ClaimLoginNameResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"A\n" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x15\n" +
-	"\x13ReleaseNameResponse\"\\\n" +
-	"\x10LeaveNameRequest\x12\x17\n" +
+	"\x13ReleaseNameResponse\"b\n" +
+	"\x16SetFormerHolderRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x19\n" +
-	"\badded_at\x18\x03 \x01(\x03R\aaddedAt\"\x13\n" +
-	"\x11LeaveNameResponse\"&\n" +
+	"\badded_at\x18\x03 \x01(\x03R\aaddedAt\"\x19\n" +
+	"\x17SetFormerHolderResponse\"&\n" +
 	"\x0eBarNameRequest\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\"\x11\n" +
-	"\x0fBarNameResponse\"\x14\n" +
-	"\x12LookAtLoginRequest\"\xa8\x02\n" +
-	"\x13LookAtLoginResponse\x125\n" +
+	"\x0fBarNameResponse\"\x16\n" +
+	"\x14GetLoginStateRequest\"\xaa\x02\n" +
+	"\x15GetLoginStateResponse\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x14\n" +
 	"\x05known\x18\x02 \x01(\bR\x05known\x12\x18\n" +
 	"\adormant\x18\x03 \x01(\bR\adormant\x12\x16\n" +
@@ -3358,10 +3358,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\busername\x18\t \x01(\tR\busername\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
-	"\x15CreateAccountResponse\"\xdf\x02\n" +
-	"\fEnterRequest\x12%\n" +
-	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\x12'\n" +
-	"\x06second\x18\x02 \x01(\v2\x0f.kith.v1.ProvedR\x06second\x12\x16\n" +
+	"\x15CreateAccountResponse\"\xf1\x02\n" +
+	"\x13SignInDeviceRequest\x12,\n" +
+	"\x05first\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x05first\x12.\n" +
+	"\x06second\x18\x02 \x01(\v2\x16.kith.v1.VerifiedProofR\x06second\x12\x16\n" +
 	"\x06create\x18\x03 \x01(\bR\x06create\x12\x14\n" +
 	"\x05model\x18\x04 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x05 \x01(\tR\x02os\x12\x10\n" +
@@ -3371,14 +3371,14 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x06region\x18\t \x01(\v2\x0f.kith.v1.RegionR\x06region\x12\x1f\n" +
 	"\vdata_centre\x18\n" +
 	" \x01(\bR\n" +
-	"dataCentre\x12\x1b\n" +
-	"\ttake_back\x18\v \x01(\bR\btakeBack\x12\x1a\n" +
+	"dataCentre\x12\x18\n" +
+	"\areclaim\x18\v \x01(\bR\areclaim\x12\x1a\n" +
 	"\breplaces\x18\f \x01(\tR\breplaces\"_\n" +
 	"\x06Region\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x03R\tlongitude\x12\x1b\n" +
-	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\x9c\x01\n" +
-	"\rEnterResponse\x12\x1b\n" +
+	"\tradius_km\x18\x03 \x01(\rR\bradiusKm\"\xa3\x01\n" +
+	"\x14SignInDeviceResponse\x12\x1b\n" +
 	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12:\n" +
 	"\rsecond_factor\x18\x03 \x01(\v2\x15.kith.v1.SecondFactorR\fsecondFactor\x12\x18\n" +
@@ -3389,28 +3389,28 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x1c\n" +
 	"\telsewhere\x18\x04 \x01(\bR\telsewhere\"-\n" +
 	"\x0eRotateResponse\x12\x1b\n" +
-	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\"V\n" +
-	"\x13ConfirmLoginRequest\x12'\n" +
-	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\x12\x16\n" +
+	"\tissued_at\x18\x01 \x01(\x03R\bissuedAt\"]\n" +
+	"\x13ConfirmLoginRequest\x12.\n" +
+	"\x06proved\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proved\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\bR\x06number\"\x16\n" +
-	"\x14ConfirmLoginResponse\"\x97\x01\n" +
-	"\x15KeepCredentialRequest\x12'\n" +
-	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\x12\x1a\n" +
+	"\x14ConfirmLoginResponse\"\x9f\x01\n" +
+	"\x16StoreCredentialRequest\x12.\n" +
+	"\x06proved\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proved\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
 	"\apresent\x18\x03 \x01(\bR\apresent\x12\x1f\n" +
 	"\vnumber_lost\x18\x04 \x01(\bR\n" +
-	"numberLost\"\x18\n" +
-	"\x16KeepCredentialResponse\"+\n" +
-	"\x15LoseCredentialRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x18\n" +
-	"\x16LoseCredentialResponse\"(\n" +
+	"numberLost\"\x19\n" +
+	"\x17StoreCredentialResponse\"*\n" +
+	"\x14LoginNameLostRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
+	"\x15LoginNameLostResponse\"(\n" +
 	"\x10MayRenameRequest\x12\x14\n" +
 	"\x05drops\x18\x01 \x01(\tR\x05drops\"\x13\n" +
 	"\x11MayRenameResponse\"\x17\n" +
 	"\x15RemindOfDeviceRequest\"\x18\n" +
-	"\x16RemindOfDeviceResponse\"8\n" +
-	"\x0fAskResetRequest\x12%\n" +
-	"\x05first\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x05first\"N\n" +
+	"\x16RemindOfDeviceResponse\"?\n" +
+	"\x0fAskResetRequest\x12,\n" +
+	"\x05first\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x05first\"N\n" +
 	"\x10AskResetResponse\x12\x19\n" +
 	"\breset_at\x18\x01 \x01(\x03R\aresetAt\x12\x1f\n" +
 	"\vnumber_only\x18\x02 \x01(\bR\n" +
@@ -3423,12 +3423,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"&\n" +
 	"\x12UsesNumberResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x14\n" +
-	"\x12EndTakeBackRequest\"\x15\n" +
-	"\x13EndTakeBackResponse\"B\n" +
-	"\x17ObjectToTakeBackRequest\x12'\n" +
-	"\x06proved\x18\x01 \x01(\v2\x0f.kith.v1.ProvedR\x06proved\"\x1a\n" +
-	"\x18ObjectToTakeBackResponse\"\xd3\x02\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x16\n" +
+	"\x14FinishReclaimRequest\"\x17\n" +
+	"\x15FinishReclaimResponse\"F\n" +
+	"\x14RejectReclaimRequest\x12.\n" +
+	"\x06proved\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proved\"\x17\n" +
+	"\x15RejectReclaimResponse\"\xd3\x02\n" +
 	"\bAttempts\x125\n" +
 	"\battempts\x18\x01 \x03(\v2\x19.kith.v1.Attempts.AttemptR\battempts\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\xb1\x01\n" +
@@ -3447,11 +3447,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\fFormerHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x19\n" +
-	"\badded_at\x18\x03 \x01(\x03R\aaddedAt:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\xa0\x01\n" +
+	"\badded_at\x18\x03 \x01(\x03R\aaddedAt:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\x9a\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:l\x9a\xb5\x18h\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x1bsuspension_outlasts_accountr\x02at\"\xac\x04\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:f\x9a\xb5\x18b\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x15erased_suspension_ttlr\x02at\"\xab\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -3468,8 +3468,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:g\x9a\xb5\x18c\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\vdevice_lifer\aused_at\"\xf1\x01\n" +
-	"\bTakeBack\x123\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:f\x9a\xb5\x18b\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	"device_ttlr\aused_at\"\xf0\x01\n" +
+	"\aReclaim\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x0e\n" +
@@ -3490,27 +3491,27 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\x96\x0f\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe2\x0f\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawAttemptRequest\x1a .kith.v1.WithdrawAttemptResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12V\n" +
-	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12M\n" +
-	"\x04Hold\x12\x18.kith.v1.HoldNameRequest\x1a\x19.kith.v1.HoldNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
-	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12L\n" +
-	"\x05Leave\x12\x19.kith.v1.LeaveNameRequest\x1a\x1a.kith.v1.LeaveNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12F\n" +
-	"\x03Bar\x12\x17.kith.v1.BarNameRequest\x1a\x18.kith.v1.BarNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12P\n" +
-	"\x04Look\x12\x1b.kith.v1.LookAtLoginRequest\x1a\x1c.kith.v1.LookAtLoginResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
+	"\x06Holder\x12\x1a.kith.v1.NameHolderRequest\x1a\x1b.kith.v1.NameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\x05Claim\x12\x1e.kith.v1.ClaimLoginNameRequest\x1a\x1f.kith.v1.ClaimLoginNameResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12X\n" +
+	"\aRelease\x12\x1b.kith.v1.ReleaseNameRequest\x1a\x1c.kith.v1.ReleaseNameResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x04name(\x010\x01@\x01\x12b\n" +
+	"\x0fSetFormerHolder\x12\x1f.kith.v1.SetFormerHolderRequest\x1a .kith.v1.SetFormerHolderResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12F\n" +
+	"\x03Bar\x12\x17.kith.v1.BarNameRequest\x1a\x18.kith.v1.BarNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
+	"\bGetState\x12\x1d.kith.v1.GetLoginStateRequest\x1a\x1e.kith.v1.GetLoginStateResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Create\x12\x1d.kith.v1.CreateAccountRequest\x1a\x1e.kith.v1.CreateAccountResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +
-	"\x05Enter\x12\x15.kith.v1.EnterRequest\x1a\x16.kith.v1.EnterResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
+	"\fSignInDevice\x12\x1c.kith.v1.SignInDeviceRequest\x1a\x1d.kith.v1.SignInDeviceResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12G\n" +
 	"\x06Rotate\x12\x16.kith.v1.RotateRequest\x1a\x17.kith.v1.RotateResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
 	"\aConfirm\x12\x1c.kith.v1.ConfirmLoginRequest\x1a\x1d.kith.v1.ConfirmLoginResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12S\n" +
-	"\x04Keep\x12\x1e.kith.v1.KeepCredentialRequest\x1a\x1f.kith.v1.KeepCredentialResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
-	"\x04Lose\x12\x1e.kith.v1.LoseCredentialRequest\x1a\x1f.kith.v1.LoseCredentialResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12`\n" +
+	"\x0fStoreCredential\x12\x1f.kith.v1.StoreCredentialRequest\x1a .kith.v1.StoreCredentialResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
+	"\bNameLost\x12\x1d.kith.v1.LoginNameLostRequest\x1a\x1e.kith.v1.LoginNameLostResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\tMayRename\x12\x19.kith.v1.MayRenameRequest\x1a\x1a.kith.v1.MayRenameResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x06Remind\x12\x1e.kith.v1.RemindOfDeviceRequest\x1a\x1f.kith.v1.RemindOfDeviceResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
@@ -3521,10 +3522,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\rTakeNewNumber\x12\x1d.kith.v1.TakeNewNumberRequest\x1a\x1e.kith.v1.TakeNewNumberResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12]\n" +
 	"\n" +
-	"UsesNumber\x12\x1a.kith.v1.UsesNumberRequest\x1a\x1b.kith.v1.UsesNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
-	"\vEndTakeBack\x12\x1b.kith.v1.EndTakeBackRequest\x1a\x1c.kith.v1.EndTakeBackResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12e\n" +
-	"\x10ObjectToTakeBack\x12 .kith.v1.ObjectToTakeBackRequest\x1a!.kith.v1.ObjectToTakeBackResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"UsesNumber\x12\x1a.kith.v1.UsesNumberRequest\x1a\x1b.kith.v1.UsesNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\rFinishReclaim\x12\x1d.kith.v1.FinishReclaimRequest\x1a\x1e.kith.v1.FinishReclaimResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12\\\n" +
+	"\rRejectReclaim\x12\x1d.kith.v1.RejectReclaimRequest\x1a\x1e.kith.v1.RejectReclaimResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_signin_logins_proto_rawDescOnce sync.Once
@@ -3541,140 +3542,140 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
-	(Ticket_Use)(0),                  // 0: kith.v1.Ticket.Use
-	(*Proved)(nil),                   // 1: kith.v1.Proved
-	(*Ticket)(nil),                   // 2: kith.v1.Ticket
-	(*BeginAttemptRequest)(nil),      // 3: kith.v1.BeginAttemptRequest
-	(*BeginAttemptResponse)(nil),     // 4: kith.v1.BeginAttemptResponse
-	(*TryCodeRequest)(nil),           // 5: kith.v1.TryCodeRequest
-	(*TryCodeResponse)(nil),          // 6: kith.v1.TryCodeResponse
-	(*WithdrawAttemptRequest)(nil),   // 7: kith.v1.WithdrawAttemptRequest
-	(*WithdrawAttemptResponse)(nil),  // 8: kith.v1.WithdrawAttemptResponse
-	(*NameHolderRequest)(nil),        // 9: kith.v1.NameHolderRequest
-	(*NameHolderResponse)(nil),       // 10: kith.v1.NameHolderResponse
-	(*HoldNameRequest)(nil),          // 11: kith.v1.HoldNameRequest
-	(*HoldNameResponse)(nil),         // 12: kith.v1.HoldNameResponse
-	(*ReleaseNameRequest)(nil),       // 13: kith.v1.ReleaseNameRequest
-	(*ReleaseNameResponse)(nil),      // 14: kith.v1.ReleaseNameResponse
-	(*LeaveNameRequest)(nil),         // 15: kith.v1.LeaveNameRequest
-	(*LeaveNameResponse)(nil),        // 16: kith.v1.LeaveNameResponse
-	(*BarNameRequest)(nil),           // 17: kith.v1.BarNameRequest
-	(*BarNameResponse)(nil),          // 18: kith.v1.BarNameResponse
-	(*LookAtLoginRequest)(nil),       // 19: kith.v1.LookAtLoginRequest
-	(*LookAtLoginResponse)(nil),      // 20: kith.v1.LookAtLoginResponse
-	(*CreateAccountRequest)(nil),     // 21: kith.v1.CreateAccountRequest
-	(*CreateAccountResponse)(nil),    // 22: kith.v1.CreateAccountResponse
-	(*EnterRequest)(nil),             // 23: kith.v1.EnterRequest
-	(*Region)(nil),                   // 24: kith.v1.Region
-	(*EnterResponse)(nil),            // 25: kith.v1.EnterResponse
-	(*RotateRequest)(nil),            // 26: kith.v1.RotateRequest
-	(*RotateResponse)(nil),           // 27: kith.v1.RotateResponse
-	(*ConfirmLoginRequest)(nil),      // 28: kith.v1.ConfirmLoginRequest
-	(*ConfirmLoginResponse)(nil),     // 29: kith.v1.ConfirmLoginResponse
-	(*KeepCredentialRequest)(nil),    // 30: kith.v1.KeepCredentialRequest
-	(*KeepCredentialResponse)(nil),   // 31: kith.v1.KeepCredentialResponse
-	(*LoseCredentialRequest)(nil),    // 32: kith.v1.LoseCredentialRequest
-	(*LoseCredentialResponse)(nil),   // 33: kith.v1.LoseCredentialResponse
-	(*MayRenameRequest)(nil),         // 34: kith.v1.MayRenameRequest
-	(*MayRenameResponse)(nil),        // 35: kith.v1.MayRenameResponse
-	(*RemindOfDeviceRequest)(nil),    // 36: kith.v1.RemindOfDeviceRequest
-	(*RemindOfDeviceResponse)(nil),   // 37: kith.v1.RemindOfDeviceResponse
-	(*AskResetRequest)(nil),          // 38: kith.v1.AskResetRequest
-	(*AskResetResponse)(nil),         // 39: kith.v1.AskResetResponse
-	(*EndResetRequest)(nil),          // 40: kith.v1.EndResetRequest
-	(*EndResetResponse)(nil),         // 41: kith.v1.EndResetResponse
-	(*TakeNewNumberRequest)(nil),     // 42: kith.v1.TakeNewNumberRequest
-	(*TakeNewNumberResponse)(nil),    // 43: kith.v1.TakeNewNumberResponse
-	(*UsesNumberRequest)(nil),        // 44: kith.v1.UsesNumberRequest
-	(*UsesNumberResponse)(nil),       // 45: kith.v1.UsesNumberResponse
-	(*EndTakeBackRequest)(nil),       // 46: kith.v1.EndTakeBackRequest
-	(*EndTakeBackResponse)(nil),      // 47: kith.v1.EndTakeBackResponse
-	(*ObjectToTakeBackRequest)(nil),  // 48: kith.v1.ObjectToTakeBackRequest
-	(*ObjectToTakeBackResponse)(nil), // 49: kith.v1.ObjectToTakeBackResponse
-	(*Attempts)(nil),                 // 50: kith.v1.Attempts
-	(*CredentialHolder)(nil),         // 51: kith.v1.CredentialHolder
-	(*FormerHolder)(nil),             // 52: kith.v1.FormerHolder
-	(*BarredName)(nil),               // 53: kith.v1.BarredName
-	(*KnownDevice)(nil),              // 54: kith.v1.KnownDevice
-	(*TakeBack)(nil),                 // 55: kith.v1.TakeBack
-	(*UsedProof)(nil),                // 56: kith.v1.UsedProof
-	(*FormerName)(nil),               // 57: kith.v1.FormerName
-	(*NewNumber)(nil),                // 58: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),         // 59: kith.v1.Attempts.Attempt
-	(*Credential)(nil),               // 60: kith.v1.Credential
-	(Credential_Way)(0),              // 61: kith.v1.Credential.Way
-	(*SecondFactor)(nil),             // 62: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),            // 63: kith.v1.SecurityEntry
+	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
+	(*VerifiedProof)(nil),           // 1: kith.v1.VerifiedProof
+	(*Ticket)(nil),                  // 2: kith.v1.Ticket
+	(*BeginAttemptRequest)(nil),     // 3: kith.v1.BeginAttemptRequest
+	(*BeginAttemptResponse)(nil),    // 4: kith.v1.BeginAttemptResponse
+	(*TryCodeRequest)(nil),          // 5: kith.v1.TryCodeRequest
+	(*TryCodeResponse)(nil),         // 6: kith.v1.TryCodeResponse
+	(*WithdrawAttemptRequest)(nil),  // 7: kith.v1.WithdrawAttemptRequest
+	(*WithdrawAttemptResponse)(nil), // 8: kith.v1.WithdrawAttemptResponse
+	(*NameHolderRequest)(nil),       // 9: kith.v1.NameHolderRequest
+	(*NameHolderResponse)(nil),      // 10: kith.v1.NameHolderResponse
+	(*ClaimLoginNameRequest)(nil),   // 11: kith.v1.ClaimLoginNameRequest
+	(*ClaimLoginNameResponse)(nil),  // 12: kith.v1.ClaimLoginNameResponse
+	(*ReleaseNameRequest)(nil),      // 13: kith.v1.ReleaseNameRequest
+	(*ReleaseNameResponse)(nil),     // 14: kith.v1.ReleaseNameResponse
+	(*SetFormerHolderRequest)(nil),  // 15: kith.v1.SetFormerHolderRequest
+	(*SetFormerHolderResponse)(nil), // 16: kith.v1.SetFormerHolderResponse
+	(*BarNameRequest)(nil),          // 17: kith.v1.BarNameRequest
+	(*BarNameResponse)(nil),         // 18: kith.v1.BarNameResponse
+	(*GetLoginStateRequest)(nil),    // 19: kith.v1.GetLoginStateRequest
+	(*GetLoginStateResponse)(nil),   // 20: kith.v1.GetLoginStateResponse
+	(*CreateAccountRequest)(nil),    // 21: kith.v1.CreateAccountRequest
+	(*CreateAccountResponse)(nil),   // 22: kith.v1.CreateAccountResponse
+	(*SignInDeviceRequest)(nil),     // 23: kith.v1.SignInDeviceRequest
+	(*Region)(nil),                  // 24: kith.v1.Region
+	(*SignInDeviceResponse)(nil),    // 25: kith.v1.SignInDeviceResponse
+	(*RotateRequest)(nil),           // 26: kith.v1.RotateRequest
+	(*RotateResponse)(nil),          // 27: kith.v1.RotateResponse
+	(*ConfirmLoginRequest)(nil),     // 28: kith.v1.ConfirmLoginRequest
+	(*ConfirmLoginResponse)(nil),    // 29: kith.v1.ConfirmLoginResponse
+	(*StoreCredentialRequest)(nil),  // 30: kith.v1.StoreCredentialRequest
+	(*StoreCredentialResponse)(nil), // 31: kith.v1.StoreCredentialResponse
+	(*LoginNameLostRequest)(nil),    // 32: kith.v1.LoginNameLostRequest
+	(*LoginNameLostResponse)(nil),   // 33: kith.v1.LoginNameLostResponse
+	(*MayRenameRequest)(nil),        // 34: kith.v1.MayRenameRequest
+	(*MayRenameResponse)(nil),       // 35: kith.v1.MayRenameResponse
+	(*RemindOfDeviceRequest)(nil),   // 36: kith.v1.RemindOfDeviceRequest
+	(*RemindOfDeviceResponse)(nil),  // 37: kith.v1.RemindOfDeviceResponse
+	(*AskResetRequest)(nil),         // 38: kith.v1.AskResetRequest
+	(*AskResetResponse)(nil),        // 39: kith.v1.AskResetResponse
+	(*EndResetRequest)(nil),         // 40: kith.v1.EndResetRequest
+	(*EndResetResponse)(nil),        // 41: kith.v1.EndResetResponse
+	(*TakeNewNumberRequest)(nil),    // 42: kith.v1.TakeNewNumberRequest
+	(*TakeNewNumberResponse)(nil),   // 43: kith.v1.TakeNewNumberResponse
+	(*UsesNumberRequest)(nil),       // 44: kith.v1.UsesNumberRequest
+	(*UsesNumberResponse)(nil),      // 45: kith.v1.UsesNumberResponse
+	(*FinishReclaimRequest)(nil),    // 46: kith.v1.FinishReclaimRequest
+	(*FinishReclaimResponse)(nil),   // 47: kith.v1.FinishReclaimResponse
+	(*RejectReclaimRequest)(nil),    // 48: kith.v1.RejectReclaimRequest
+	(*RejectReclaimResponse)(nil),   // 49: kith.v1.RejectReclaimResponse
+	(*Attempts)(nil),                // 50: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 51: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),            // 52: kith.v1.FormerHolder
+	(*BarredName)(nil),              // 53: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 54: kith.v1.KnownDevice
+	(*Reclaim)(nil),                 // 55: kith.v1.Reclaim
+	(*UsedProof)(nil),               // 56: kith.v1.UsedProof
+	(*FormerName)(nil),              // 57: kith.v1.FormerName
+	(*NewNumber)(nil),               // 58: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 59: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 60: kith.v1.Credential
+	(Credential_Method)(0),          // 61: kith.v1.Credential.Method
+	(*SecondFactor)(nil),            // 62: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 63: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	60, // 0: kith.v1.Proved.credential:type_name -> kith.v1.Credential
+	60, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
-	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.Proved
-	61, // 3: kith.v1.BeginAttemptRequest.way:type_name -> kith.v1.Credential.Way
-	60, // 4: kith.v1.LookAtLoginResponse.credentials:type_name -> kith.v1.Credential
-	57, // 5: kith.v1.LookAtLoginResponse.former:type_name -> kith.v1.FormerName
+	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.VerifiedProof
+	61, // 3: kith.v1.BeginAttemptRequest.method:type_name -> kith.v1.Credential.Method
+	60, // 4: kith.v1.GetLoginStateResponse.credentials:type_name -> kith.v1.Credential
+	57, // 5: kith.v1.GetLoginStateResponse.former:type_name -> kith.v1.FormerName
 	60, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
-	1,  // 7: kith.v1.EnterRequest.first:type_name -> kith.v1.Proved
-	1,  // 8: kith.v1.EnterRequest.second:type_name -> kith.v1.Proved
-	24, // 9: kith.v1.EnterRequest.region:type_name -> kith.v1.Region
-	62, // 10: kith.v1.EnterResponse.second_factor:type_name -> kith.v1.SecondFactor
-	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.Proved
-	1,  // 12: kith.v1.KeepCredentialRequest.proved:type_name -> kith.v1.Proved
-	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.Proved
-	1,  // 14: kith.v1.ObjectToTakeBackRequest.proved:type_name -> kith.v1.Proved
+	1,  // 7: kith.v1.SignInDeviceRequest.first:type_name -> kith.v1.VerifiedProof
+	1,  // 8: kith.v1.SignInDeviceRequest.second:type_name -> kith.v1.VerifiedProof
+	24, // 9: kith.v1.SignInDeviceRequest.region:type_name -> kith.v1.Region
+	62, // 10: kith.v1.SignInDeviceResponse.second_factor:type_name -> kith.v1.SecondFactor
+	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.VerifiedProof
+	1,  // 12: kith.v1.StoreCredentialRequest.proved:type_name -> kith.v1.VerifiedProof
+	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.VerifiedProof
+	1,  // 14: kith.v1.RejectReclaimRequest.proved:type_name -> kith.v1.VerifiedProof
 	59, // 15: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
 	63, // 16: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
 	24, // 17: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
 	63, // 18: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	60, // 19: kith.v1.TakeBack.credential:type_name -> kith.v1.Credential
+	60, // 19: kith.v1.Reclaim.credential:type_name -> kith.v1.Credential
 	60, // 20: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
 	60, // 21: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
 	3,  // 22: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
 	5,  // 23: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
 	7,  // 24: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
 	9,  // 25: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 26: kith.v1.Logins.Hold:input_type -> kith.v1.HoldNameRequest
+	11, // 26: kith.v1.Logins.Claim:input_type -> kith.v1.ClaimLoginNameRequest
 	13, // 27: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 28: kith.v1.Logins.Leave:input_type -> kith.v1.LeaveNameRequest
+	15, // 28: kith.v1.Logins.SetFormerHolder:input_type -> kith.v1.SetFormerHolderRequest
 	17, // 29: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	19, // 30: kith.v1.Logins.Look:input_type -> kith.v1.LookAtLoginRequest
+	19, // 30: kith.v1.Logins.GetState:input_type -> kith.v1.GetLoginStateRequest
 	21, // 31: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	23, // 32: kith.v1.Logins.Enter:input_type -> kith.v1.EnterRequest
+	23, // 32: kith.v1.Logins.SignInDevice:input_type -> kith.v1.SignInDeviceRequest
 	26, // 33: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
 	28, // 34: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	30, // 35: kith.v1.Logins.Keep:input_type -> kith.v1.KeepCredentialRequest
-	32, // 36: kith.v1.Logins.Lose:input_type -> kith.v1.LoseCredentialRequest
+	30, // 35: kith.v1.Logins.StoreCredential:input_type -> kith.v1.StoreCredentialRequest
+	32, // 36: kith.v1.Logins.NameLost:input_type -> kith.v1.LoginNameLostRequest
 	34, // 37: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
 	36, // 38: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
 	38, // 39: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
 	40, // 40: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
 	42, // 41: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
 	44, // 42: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
-	46, // 43: kith.v1.Logins.EndTakeBack:input_type -> kith.v1.EndTakeBackRequest
-	48, // 44: kith.v1.Logins.ObjectToTakeBack:input_type -> kith.v1.ObjectToTakeBackRequest
+	46, // 43: kith.v1.Logins.FinishReclaim:input_type -> kith.v1.FinishReclaimRequest
+	48, // 44: kith.v1.Logins.RejectReclaim:input_type -> kith.v1.RejectReclaimRequest
 	4,  // 45: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
 	6,  // 46: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
 	8,  // 47: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
 	10, // 48: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 49: kith.v1.Logins.Hold:output_type -> kith.v1.HoldNameResponse
+	12, // 49: kith.v1.Logins.Claim:output_type -> kith.v1.ClaimLoginNameResponse
 	14, // 50: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 51: kith.v1.Logins.Leave:output_type -> kith.v1.LeaveNameResponse
+	16, // 51: kith.v1.Logins.SetFormerHolder:output_type -> kith.v1.SetFormerHolderResponse
 	18, // 52: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	20, // 53: kith.v1.Logins.Look:output_type -> kith.v1.LookAtLoginResponse
+	20, // 53: kith.v1.Logins.GetState:output_type -> kith.v1.GetLoginStateResponse
 	22, // 54: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	25, // 55: kith.v1.Logins.Enter:output_type -> kith.v1.EnterResponse
+	25, // 55: kith.v1.Logins.SignInDevice:output_type -> kith.v1.SignInDeviceResponse
 	27, // 56: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
 	29, // 57: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	31, // 58: kith.v1.Logins.Keep:output_type -> kith.v1.KeepCredentialResponse
-	33, // 59: kith.v1.Logins.Lose:output_type -> kith.v1.LoseCredentialResponse
+	31, // 58: kith.v1.Logins.StoreCredential:output_type -> kith.v1.StoreCredentialResponse
+	33, // 59: kith.v1.Logins.NameLost:output_type -> kith.v1.LoginNameLostResponse
 	35, // 60: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
 	37, // 61: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
 	39, // 62: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
 	41, // 63: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
 	43, // 64: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
 	45, // 65: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
-	47, // 66: kith.v1.Logins.EndTakeBack:output_type -> kith.v1.EndTakeBackResponse
-	49, // 67: kith.v1.Logins.ObjectToTakeBack:output_type -> kith.v1.ObjectToTakeBackResponse
+	47, // 66: kith.v1.Logins.FinishReclaim:output_type -> kith.v1.FinishReclaimResponse
+	49, // 67: kith.v1.Logins.RejectReclaim:output_type -> kith.v1.RejectReclaimResponse
 	45, // [45:68] is the sub-list for method output_type
 	22, // [22:45] is the sub-list for method input_type
 	22, // [22:22] is the sub-list for extension type_name

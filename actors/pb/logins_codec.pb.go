@@ -3,11 +3,11 @@
 
 package pb
 
-func (m *Proved) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Proved) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Proved) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Proved) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Proved) CloneVT() *Proved                             { return ProtoClone(m).(*Proved) }
+func (m *VerifiedProof) SizeVT() int                                  { return ProtoSize(m) }
+func (m *VerifiedProof) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *VerifiedProof) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *VerifiedProof) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *VerifiedProof) CloneVT() *VerifiedProof                      { return ProtoClone(m).(*VerifiedProof) }
 
 func (m *Ticket) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Ticket) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -89,21 +89,25 @@ func (m *NameHolderResponse) CloneVT() *NameHolderResponse {
 	return ProtoClone(m).(*NameHolderResponse)
 }
 
-func (m *HoldNameRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimLoginNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimLoginNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimLoginNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *HoldNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *HoldNameRequest) CloneVT() *HoldNameRequest  { return ProtoClone(m).(*HoldNameRequest) }
+func (m *ClaimLoginNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimLoginNameRequest) CloneVT() *ClaimLoginNameRequest {
+	return ProtoClone(m).(*ClaimLoginNameRequest)
+}
 
-func (m *HoldNameResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimLoginNameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimLoginNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimLoginNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *HoldNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *HoldNameResponse) CloneVT() *HoldNameResponse { return ProtoClone(m).(*HoldNameResponse) }
+func (m *ClaimLoginNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimLoginNameResponse) CloneVT() *ClaimLoginNameResponse {
+	return ProtoClone(m).(*ClaimLoginNameResponse)
+}
 
 func (m *ReleaseNameRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReleaseNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -125,21 +129,25 @@ func (m *ReleaseNameResponse) CloneVT() *ReleaseNameResponse {
 	return ProtoClone(m).(*ReleaseNameResponse)
 }
 
-func (m *LeaveNameRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LeaveNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeaveNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetFormerHolderRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetFormerHolderRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetFormerHolderRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LeaveNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LeaveNameRequest) CloneVT() *LeaveNameRequest { return ProtoClone(m).(*LeaveNameRequest) }
+func (m *SetFormerHolderRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetFormerHolderRequest) CloneVT() *SetFormerHolderRequest {
+	return ProtoClone(m).(*SetFormerHolderRequest)
+}
 
-func (m *LeaveNameResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LeaveNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeaveNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetFormerHolderResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetFormerHolderResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetFormerHolderResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LeaveNameResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *LeaveNameResponse) CloneVT() *LeaveNameResponse { return ProtoClone(m).(*LeaveNameResponse) }
+func (m *SetFormerHolderResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetFormerHolderResponse) CloneVT() *SetFormerHolderResponse {
+	return ProtoClone(m).(*SetFormerHolderResponse)
+}
 
 func (m *BarNameRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *BarNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -157,24 +165,24 @@ func (m *BarNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *BarNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *BarNameResponse) CloneVT() *BarNameResponse  { return ProtoClone(m).(*BarNameResponse) }
 
-func (m *LookAtLoginRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LookAtLoginRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookAtLoginRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetLoginStateRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetLoginStateRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetLoginStateRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookAtLoginRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookAtLoginRequest) CloneVT() *LookAtLoginRequest {
-	return ProtoClone(m).(*LookAtLoginRequest)
+func (m *GetLoginStateRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetLoginStateRequest) CloneVT() *GetLoginStateRequest {
+	return ProtoClone(m).(*GetLoginStateRequest)
 }
 
-func (m *LookAtLoginResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LookAtLoginResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LookAtLoginResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetLoginStateResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetLoginStateResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetLoginStateResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LookAtLoginResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LookAtLoginResponse) CloneVT() *LookAtLoginResponse {
-	return ProtoClone(m).(*LookAtLoginResponse)
+func (m *GetLoginStateResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetLoginStateResponse) CloneVT() *GetLoginStateResponse {
+	return ProtoClone(m).(*GetLoginStateResponse)
 }
 
 func (m *CreateAccountRequest) SizeVT() int                { return ProtoSize(m) }
@@ -197,11 +205,15 @@ func (m *CreateAccountResponse) CloneVT() *CreateAccountResponse {
 	return ProtoClone(m).(*CreateAccountResponse)
 }
 
-func (m *EnterRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *EnterRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *EnterRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *EnterRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *EnterRequest) CloneVT() *EnterRequest                       { return ProtoClone(m).(*EnterRequest) }
+func (m *SignInDeviceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SignInDeviceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SignInDeviceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SignInDeviceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SignInDeviceRequest) CloneVT() *SignInDeviceRequest {
+	return ProtoClone(m).(*SignInDeviceRequest)
+}
 
 func (m *Region) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Region) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -209,11 +221,15 @@ func (m *Region) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMar
 func (m *Region) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Region) CloneVT() *Region                             { return ProtoClone(m).(*Region) }
 
-func (m *EnterResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *EnterResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *EnterResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *EnterResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *EnterResponse) CloneVT() *EnterResponse                      { return ProtoClone(m).(*EnterResponse) }
+func (m *SignInDeviceResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SignInDeviceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SignInDeviceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SignInDeviceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SignInDeviceResponse) CloneVT() *SignInDeviceResponse {
+	return ProtoClone(m).(*SignInDeviceResponse)
+}
 
 func (m *RotateRequest) SizeVT() int                                  { return ProtoSize(m) }
 func (m *RotateRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -249,44 +265,44 @@ func (m *ConfirmLoginResponse) CloneVT() *ConfirmLoginResponse {
 	return ProtoClone(m).(*ConfirmLoginResponse)
 }
 
-func (m *KeepCredentialRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepCredentialRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepCredentialRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StoreCredentialRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *StoreCredentialRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StoreCredentialRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KeepCredentialRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepCredentialRequest) CloneVT() *KeepCredentialRequest {
-	return ProtoClone(m).(*KeepCredentialRequest)
+func (m *StoreCredentialRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StoreCredentialRequest) CloneVT() *StoreCredentialRequest {
+	return ProtoClone(m).(*StoreCredentialRequest)
 }
 
-func (m *KeepCredentialResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *KeepCredentialResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *KeepCredentialResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *StoreCredentialResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *StoreCredentialResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *StoreCredentialResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *KeepCredentialResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *KeepCredentialResponse) CloneVT() *KeepCredentialResponse {
-	return ProtoClone(m).(*KeepCredentialResponse)
+func (m *StoreCredentialResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *StoreCredentialResponse) CloneVT() *StoreCredentialResponse {
+	return ProtoClone(m).(*StoreCredentialResponse)
 }
 
-func (m *LoseCredentialRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LoseCredentialRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LoseCredentialRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LoginNameLostRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LoginNameLostRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LoginNameLostRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LoseCredentialRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LoseCredentialRequest) CloneVT() *LoseCredentialRequest {
-	return ProtoClone(m).(*LoseCredentialRequest)
+func (m *LoginNameLostRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LoginNameLostRequest) CloneVT() *LoginNameLostRequest {
+	return ProtoClone(m).(*LoginNameLostRequest)
 }
 
-func (m *LoseCredentialResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LoseCredentialResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LoseCredentialResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LoginNameLostResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LoginNameLostResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LoginNameLostResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LoseCredentialResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LoseCredentialResponse) CloneVT() *LoseCredentialResponse {
-	return ProtoClone(m).(*LoseCredentialResponse)
+func (m *LoginNameLostResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LoginNameLostResponse) CloneVT() *LoginNameLostResponse {
+	return ProtoClone(m).(*LoginNameLostResponse)
 }
 
 func (m *MayRenameRequest) SizeVT() int                { return ProtoSize(m) }
@@ -395,44 +411,44 @@ func (m *UsesNumberResponse) CloneVT() *UsesNumberResponse {
 	return ProtoClone(m).(*UsesNumberResponse)
 }
 
-func (m *EndTakeBackRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *EndTakeBackRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndTakeBackRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *FinishReclaimRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FinishReclaimRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FinishReclaimRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndTakeBackRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndTakeBackRequest) CloneVT() *EndTakeBackRequest {
-	return ProtoClone(m).(*EndTakeBackRequest)
+func (m *FinishReclaimRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FinishReclaimRequest) CloneVT() *FinishReclaimRequest {
+	return ProtoClone(m).(*FinishReclaimRequest)
 }
 
-func (m *EndTakeBackResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *EndTakeBackResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EndTakeBackResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *FinishReclaimResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FinishReclaimResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FinishReclaimResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EndTakeBackResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EndTakeBackResponse) CloneVT() *EndTakeBackResponse {
-	return ProtoClone(m).(*EndTakeBackResponse)
+func (m *FinishReclaimResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FinishReclaimResponse) CloneVT() *FinishReclaimResponse {
+	return ProtoClone(m).(*FinishReclaimResponse)
 }
 
-func (m *ObjectToTakeBackRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ObjectToTakeBackRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ObjectToTakeBackRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RejectReclaimRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RejectReclaimRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RejectReclaimRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ObjectToTakeBackRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ObjectToTakeBackRequest) CloneVT() *ObjectToTakeBackRequest {
-	return ProtoClone(m).(*ObjectToTakeBackRequest)
+func (m *RejectReclaimRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RejectReclaimRequest) CloneVT() *RejectReclaimRequest {
+	return ProtoClone(m).(*RejectReclaimRequest)
 }
 
-func (m *ObjectToTakeBackResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ObjectToTakeBackResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ObjectToTakeBackResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RejectReclaimResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RejectReclaimResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RejectReclaimResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ObjectToTakeBackResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ObjectToTakeBackResponse) CloneVT() *ObjectToTakeBackResponse {
-	return ProtoClone(m).(*ObjectToTakeBackResponse)
+func (m *RejectReclaimResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RejectReclaimResponse) CloneVT() *RejectReclaimResponse {
+	return ProtoClone(m).(*RejectReclaimResponse)
 }
 
 func (m *Attempts) SizeVT() int                                  { return ProtoSize(m) }
@@ -475,11 +491,11 @@ func (m *KnownDevice) MarshalToSizedBufferVT(b []byte) (int, error) { return Pro
 func (m *KnownDevice) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *KnownDevice) CloneVT() *KnownDevice                        { return ProtoClone(m).(*KnownDevice) }
 
-func (m *TakeBack) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TakeBack) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TakeBack) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TakeBack) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TakeBack) CloneVT() *TakeBack                           { return ProtoClone(m).(*TakeBack) }
+func (m *Reclaim) SizeVT() int                                  { return ProtoSize(m) }
+func (m *Reclaim) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *Reclaim) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *Reclaim) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *Reclaim) CloneVT() *Reclaim                            { return ProtoClone(m).(*Reclaim) }
 
 func (m *UsedProof) SizeVT() int                                  { return ProtoSize(m) }
 func (m *UsedProof) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

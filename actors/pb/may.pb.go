@@ -21,38 +21,38 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// An Act is something that others see of a person, or do with them. The name and the username
+// A PrivacyAction is something that others see of a person, or do with them. The name and the username
 // are always visible, because others could not tell people apart without them.
-type Act int32
+type PrivacyAction int32
 
 const (
-	Act_ACT_UNSPECIFIED Act = 0
-	Act_SEE_PROFILE     Act = 1 // The picture, and the bio unless SEE_BIO says otherwise.
-	Act_SEE_PRESENCE    Act = 2 // Whether they are online, when they were last seen, and their status.
-	Act_SEND_MESSAGE    Act = 3 // Write to them. People who may not can send a request instead.
-	Act_INVITE          Act = 4 // Add them to groups and channels. People who may not can send an invitation.
-	Act_CREDIT          Act = 5 // Be told who wrote a message that somebody else has forwarded.
+	PrivacyAction_PRIVACY_ACTION_UNSPECIFIED PrivacyAction = 0
+	PrivacyAction_SEE_PROFILE                PrivacyAction = 1 // The picture, and the bio unless SEE_BIO says otherwise.
+	PrivacyAction_SEE_PRESENCE               PrivacyAction = 2 // Whether they are online, when they were last seen, and their status.
+	PrivacyAction_SEND_MESSAGE               PrivacyAction = 3 // Write to them. People who may not can send a request instead.
+	PrivacyAction_INVITE                     PrivacyAction = 4 // Add them to groups and channels. People who may not can send an invitation.
+	PrivacyAction_CREDIT                     PrivacyAction = 5 // Be told who wrote a message that somebody else has forwarded.
 	// Find them by their phone number. For this act, people whose phone number is in the person's
 	// address book are contacts, too.
-	Act_FIND_BY_NUMBER Act = 6
-	Act_SEE_GENDER     Act = 7
-	Act_FOLLOW         Act = 8  // Follow their page at once. People who may not can send a request instead.
-	Act_SEE_FOLLOWS    Act = 9  // Who follows them, whom they follow, and how many these are.
-	Act_SEE_BIO        Act = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
-	Act_SEE_NUMBER     Act = 11 // The phone number, if they have put it into their profile.
+	PrivacyAction_FIND_BY_NUMBER PrivacyAction = 6
+	PrivacyAction_SEE_GENDER     PrivacyAction = 7
+	PrivacyAction_FOLLOW         PrivacyAction = 8  // Follow their page at once. People who may not can send a request instead.
+	PrivacyAction_SEE_FOLLOWS    PrivacyAction = 9  // Who follows them, whom they follow, and how many these are.
+	PrivacyAction_SEE_BIO        PrivacyAction = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
+	PrivacyAction_SEE_NUMBER     PrivacyAction = 11 // The phone number, if they have put it into their profile.
 	// The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
 	// those with a direct conversation count. Whom they leave out, they do not see either.
-	Act_SEE_NEARBY Act = 12
+	PrivacyAction_SEE_NEARBY PrivacyAction = 12
 	// Where they are, while they share a live location in a conversation. All of its members count as acquainted.
-	Act_SEE_LIVE Act = 13
+	PrivacyAction_SEE_LIVE PrivacyAction = 13
 	// Show their messages, and their first name, to an assistant, a translator or a transcriber. People who may not get answers without them.
-	Act_SHOW_TO_ASSISTANT Act = 14
+	PrivacyAction_SHOW_TO_ASSISTANT PrivacyAction = 14
 )
 
-// Enum value maps for Act.
+// Enum value maps for PrivacyAction.
 var (
-	Act_name = map[int32]string{
-		0:  "ACT_UNSPECIFIED",
+	PrivacyAction_name = map[int32]string{
+		0:  "PRIVACY_ACTION_UNSPECIFIED",
 		1:  "SEE_PROFILE",
 		2:  "SEE_PRESENCE",
 		3:  "SEND_MESSAGE",
@@ -68,49 +68,49 @@ var (
 		13: "SEE_LIVE",
 		14: "SHOW_TO_ASSISTANT",
 	}
-	Act_value = map[string]int32{
-		"ACT_UNSPECIFIED":   0,
-		"SEE_PROFILE":       1,
-		"SEE_PRESENCE":      2,
-		"SEND_MESSAGE":      3,
-		"INVITE":            4,
-		"CREDIT":            5,
-		"FIND_BY_NUMBER":    6,
-		"SEE_GENDER":        7,
-		"FOLLOW":            8,
-		"SEE_FOLLOWS":       9,
-		"SEE_BIO":           10,
-		"SEE_NUMBER":        11,
-		"SEE_NEARBY":        12,
-		"SEE_LIVE":          13,
-		"SHOW_TO_ASSISTANT": 14,
+	PrivacyAction_value = map[string]int32{
+		"PRIVACY_ACTION_UNSPECIFIED": 0,
+		"SEE_PROFILE":                1,
+		"SEE_PRESENCE":               2,
+		"SEND_MESSAGE":               3,
+		"INVITE":                     4,
+		"CREDIT":                     5,
+		"FIND_BY_NUMBER":             6,
+		"SEE_GENDER":                 7,
+		"FOLLOW":                     8,
+		"SEE_FOLLOWS":                9,
+		"SEE_BIO":                    10,
+		"SEE_NUMBER":                 11,
+		"SEE_NEARBY":                 12,
+		"SEE_LIVE":                   13,
+		"SHOW_TO_ASSISTANT":          14,
 	}
 )
 
-func (x Act) Enum() *Act {
-	p := new(Act)
+func (x PrivacyAction) Enum() *PrivacyAction {
+	p := new(PrivacyAction)
 	*p = x
 	return p
 }
 
-func (x Act) String() string {
+func (x PrivacyAction) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Act) Descriptor() protoreflect.EnumDescriptor {
+func (PrivacyAction) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_user_may_proto_enumTypes[0].Descriptor()
 }
 
-func (Act) Type() protoreflect.EnumType {
+func (PrivacyAction) Type() protoreflect.EnumType {
 	return &file_actors_user_may_proto_enumTypes[0]
 }
 
-func (x Act) Number() protoreflect.EnumNumber {
+func (x PrivacyAction) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Act.Descriptor instead.
-func (Act) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use PrivacyAction.Descriptor instead.
+func (PrivacyAction) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_may_proto_rawDescGZIP(), []int{0}
 }
 
@@ -639,14 +639,14 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
-	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01\"\xa2\x01\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01\"\xa1\x01\n" +
 	"\n" +
 	"MutualWave\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:k\x9a\xb5\x18g\b\xcd\x02\x1a9to let two people write to each other who have both waved*\n" +
-	"encounters0\x01@\x01J\x01\x03X\x01b\x0eencounter_lifer\x02at*\xfa\x01\n" +
-	"\x03Act\x12\x13\n" +
-	"\x0fACT_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:j\x9a\xb5\x18f\b\xcd\x02\x1a9to let two people write to each other who have both waved*\n" +
+	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\x8f\x02\n" +
+	"\rPrivacyAction\x12\x1e\n" +
+	"\x1aPRIVACY_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSEE_PROFILE\x10\x01\x12\x10\n" +
 	"\fSEE_PRESENCE\x10\x02\x12\x10\n" +
 	"\fSEND_MESSAGE\x10\x03\x12\n" +
@@ -701,7 +701,7 @@ func file_actors_user_may_proto_rawDescGZIP() []byte {
 var file_actors_user_may_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_actors_user_may_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_actors_user_may_proto_goTypes = []any{
-	(Act)(0),                 // 0: kith.v1.Act
+	(PrivacyAction)(0),       // 0: kith.v1.PrivacyAction
 	(Audience)(0),            // 1: kith.v1.Audience
 	(Reason)(0),              // 2: kith.v1.Reason
 	(*PrivacyRule)(nil),      // 3: kith.v1.PrivacyRule

@@ -21,26 +21,26 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Repetition_Every int32
+type Recurrence_Every int32
 
 const (
-	Repetition_EVERY_UNSPECIFIED Repetition_Every = 0
-	Repetition_DAY               Repetition_Every = 1
-	Repetition_WEEK              Repetition_Every = 2
-	Repetition_MONTH             Repetition_Every = 3 // On the same day of the month, which can be the 28th at most.
-	Repetition_WEEKDAY_OF_MONTH  Repetition_Every = 4 // Such as the second Tuesday. A fifth one stands for the last.
+	Recurrence_EVERY_UNSPECIFIED Recurrence_Every = 0
+	Recurrence_DAY               Recurrence_Every = 1
+	Recurrence_WEEK              Recurrence_Every = 2
+	Recurrence_MONTH             Recurrence_Every = 3 // On the same day of the month, which can be the 28th at most.
+	Recurrence_WEEKDAY_OF_MONTH  Recurrence_Every = 4 // Such as the second Tuesday. A fifth one stands for the last.
 )
 
-// Enum value maps for Repetition_Every.
+// Enum value maps for Recurrence_Every.
 var (
-	Repetition_Every_name = map[int32]string{
+	Recurrence_Every_name = map[int32]string{
 		0: "EVERY_UNSPECIFIED",
 		1: "DAY",
 		2: "WEEK",
 		3: "MONTH",
 		4: "WEEKDAY_OF_MONTH",
 	}
-	Repetition_Every_value = map[string]int32{
+	Recurrence_Every_value = map[string]int32{
 		"EVERY_UNSPECIFIED": 0,
 		"DAY":               1,
 		"WEEK":              2,
@@ -49,42 +49,42 @@ var (
 	}
 )
 
-func (x Repetition_Every) Enum() *Repetition_Every {
-	p := new(Repetition_Every)
+func (x Recurrence_Every) Enum() *Recurrence_Every {
+	p := new(Recurrence_Every)
 	*p = x
 	return p
 }
 
-func (x Repetition_Every) String() string {
+func (x Recurrence_Every) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Repetition_Every) Descriptor() protoreflect.EnumDescriptor {
+func (Recurrence_Every) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_meetups_meetups_proto_enumTypes[0].Descriptor()
 }
 
-func (Repetition_Every) Type() protoreflect.EnumType {
+func (Recurrence_Every) Type() protoreflect.EnumType {
 	return &file_actors_feature_meetups_meetups_proto_enumTypes[0]
 }
 
-func (x Repetition_Every) Number() protoreflect.EnumNumber {
+func (x Recurrence_Every) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Repetition_Every.Descriptor instead.
-func (Repetition_Every) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use Recurrence_Every.Descriptor instead.
+func (Recurrence_Every) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type Attendance_State int32
 
 const (
-	Attendance_STATE_UNSPECIFIED Attendance_State = 0 // They have not answered.
-	Attendance_GOING             Attendance_State = 1 // They have a seat.
-	Attendance_WAITING           Attendance_State = 2
-	Attendance_MAYBE             Attendance_State = 3
-	Attendance_NOT_GOING         Attendance_State = 4
-	Attendance_TURNED_AWAY       Attendance_State = 5
+	Attendance_STATE_UNSPECIFIED    Attendance_State = 0 // They have not answered.
+	Attendance_GOING                Attendance_State = 1 // They have a seat.
+	Attendance_WAITING              Attendance_State = 2
+	Attendance_MAYBE                Attendance_State = 3
+	Attendance_NOT_GOING            Attendance_State = 4
+	Attendance_REMOVED_BY_ORGANISER Attendance_State = 5
 )
 
 // Enum value maps for Attendance_State.
@@ -95,15 +95,15 @@ var (
 		2: "WAITING",
 		3: "MAYBE",
 		4: "NOT_GOING",
-		5: "TURNED_AWAY",
+		5: "REMOVED_BY_ORGANISER",
 	}
 	Attendance_State_value = map[string]int32{
-		"STATE_UNSPECIFIED": 0,
-		"GOING":             1,
-		"WAITING":           2,
-		"MAYBE":             3,
-		"NOT_GOING":         4,
-		"TURNED_AWAY":       5,
+		"STATE_UNSPECIFIED":    0,
+		"GOING":                1,
+		"WAITING":              2,
+		"MAYBE":                3,
+		"NOT_GOING":            4,
+		"REMOVED_BY_ORGANISER": 5,
 	}
 )
 
@@ -190,31 +190,31 @@ func (Meetup_Date_Stage) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0, 0}
 }
 
-// Repetition says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
+// Recurrence says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
 // been put forward, and lasts as long as the first. The last one must begin within 366 days of the first.
-type Repetition struct {
+type Recurrence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Every         Repetition_Every       `protobuf:"varint,1,opt,name=every,proto3,enum=kith.v1.Repetition_Every" json:"every,omitempty"`
+	Every         Recurrence_Every       `protobuf:"varint,1,opt,name=every,proto3,enum=kith.v1.Recurrence_Every" json:"every,omitempty"`
 	Interval      uint32                 `protobuf:"varint,2,opt,name=interval,proto3" json:"interval,omitempty"` // 2: every other day, week or month. The default is 1.
 	Times         uint32                 `protobuf:"varint,3,opt,name=times,proto3" json:"times,omitempty"`       // The number of dates: 2 to 53. Nothing repeats for ever.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Repetition) Reset() {
-	*x = Repetition{}
+func (x *Recurrence) Reset() {
+	*x = Recurrence{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Repetition) String() string {
+func (x *Recurrence) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Repetition) ProtoMessage() {}
+func (*Recurrence) ProtoMessage() {}
 
-func (x *Repetition) ProtoReflect() protoreflect.Message {
+func (x *Recurrence) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -226,26 +226,26 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
-func (*Repetition) Descriptor() ([]byte, []int) {
+// Deprecated: Use Recurrence.ProtoReflect.Descriptor instead.
+func (*Recurrence) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Repetition) GetEvery() Repetition_Every {
+func (x *Recurrence) GetEvery() Recurrence_Every {
 	if x != nil {
 		return x.Every
 	}
-	return Repetition_EVERY_UNSPECIFIED
+	return Recurrence_EVERY_UNSPECIFIED
 }
 
-func (x *Repetition) GetInterval() uint32 {
+func (x *Recurrence) GetInterval() uint32 {
 	if x != nil {
 		return x.Interval
 	}
 	return 0
 }
 
-func (x *Repetition) GetTimes() uint32 {
+func (x *Recurrence) GetTimes() uint32 {
 	if x != nil {
 		return x.Times
 	}
@@ -352,7 +352,7 @@ type MeetupItem struct {
 	StartsAt       int64                  `protobuf:"varint,9,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds.
 	EndsAt         int64                  `protobuf:"varint,10,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`      // Unix milliseconds.
 	Zone           string                 `protobuf:"bytes,11,opt,name=zone,proto3" json:"zone,omitempty"`                         // Such as "Europe/Berlin".
-	Repetition     *Repetition            `protobuf:"bytes,12,opt,name=repetition,proto3" json:"repetition,omitempty"`
+	Recurrence     *Recurrence            `protobuf:"bytes,12,opt,name=recurrence,proto3" json:"recurrence,omitempty"`
 	Cancelled      bool                   `protobuf:"varint,13,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	Area           string                 `protobuf:"bytes,14,opt,name=area,proto3" json:"area,omitempty"`       // An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader.
 	Address        string                 `protobuf:"bytes,15,opt,name=address,proto3" json:"address,omitempty"` // Only for the organiser, and for whoever has a seat on a date that is to come.
@@ -480,9 +480,9 @@ func (x *MeetupItem) GetZone() string {
 	return ""
 }
 
-func (x *MeetupItem) GetRepetition() *Repetition {
+func (x *MeetupItem) GetRecurrence() *Recurrence {
 	if x != nil {
-		return x.Repetition
+		return x.Recurrence
 	}
 	return nil
 }
@@ -609,7 +609,7 @@ type CreateMeetupRequest struct {
 	Starts        string      `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"`
 	Ends          string      `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"` // As `starts`, and at most 14 days after it.
 	Zone          string      `protobuf:"bytes,7,opt,name=zone,proto3" json:"zone,omitempty"` // Such as "Europe/Berlin", or "UTC".
-	Repetition    *Repetition `protobuf:"bytes,8,opt,name=repetition,proto3" json:"repetition,omitempty"`
+	Recurrence    *Recurrence `protobuf:"bytes,8,opt,name=recurrence,proto3" json:"recurrence,omitempty"`
 	Area          string      `protobuf:"bytes,9,opt,name=area,proto3" json:"area,omitempty"`        // An H3 cell of resolution 8, in hexadecimal digits. All who read the post see it.
 	Address       string      `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"` // Up to 300 characters; it may be a link. Only people with a seat see it.
 	Seats         uint32      `protobuf:"varint,11,opt,name=seats,proto3" json:"seats,omitempty"`    // Up to 100,000; 0: there is no limit. The organiser needs none.
@@ -698,9 +698,9 @@ func (x *CreateMeetupRequest) GetZone() string {
 	return ""
 }
 
-func (x *CreateMeetupRequest) GetRepetition() *Repetition {
+func (x *CreateMeetupRequest) GetRecurrence() *Recurrence {
 	if x != nil {
-		return x.Repetition
+		return x.Recurrence
 	}
 	return nil
 }
@@ -895,7 +895,7 @@ type ListMeetupsRequest struct {
 	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // 20 is the default, and 50 the maximum.
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`       // Only the dates of this meetup, also those that are over; 0: of all.
 	Mine           bool                   `protobuf:"varint,5,opt,name=mine,proto3" json:"mine,omitempty"`     // Only those that the caller organises, goes to, may go to or waits for.
-	Recent         bool                   `protobuf:"varint,6,opt,name=recent,proto3" json:"recent,omitempty"` // Also those that have ended lately: within the policy's attendance_life.
+	Recent         bool                   `protobuf:"varint,6,opt,name=recent,proto3" json:"recent,omitempty"` // Also those that have ended lately: within the policy's attendance_ttl.
 	Once           bool                   `protobuf:"varint,7,opt,name=once,proto3" json:"once,omitempty"`     // Of each meetup only the first date that is neither over nor called off.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1619,7 +1619,7 @@ func (x *AnswerMeetupResponse) GetMine() *Attendance {
 	return nil
 }
 
-type MeetupPeopleRequest struct {
+type MeetupAttendeesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1631,20 +1631,20 @@ type MeetupPeopleRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *MeetupPeopleRequest) Reset() {
-	*x = MeetupPeopleRequest{}
+func (x *MeetupAttendeesRequest) Reset() {
+	*x = MeetupAttendeesRequest{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MeetupPeopleRequest) String() string {
+func (x *MeetupAttendeesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MeetupPeopleRequest) ProtoMessage() {}
+func (*MeetupAttendeesRequest) ProtoMessage() {}
 
-func (x *MeetupPeopleRequest) ProtoReflect() protoreflect.Message {
+func (x *MeetupAttendeesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1656,55 +1656,55 @@ func (x *MeetupPeopleRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MeetupPeopleRequest.ProtoReflect.Descriptor instead.
-func (*MeetupPeopleRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MeetupAttendeesRequest.ProtoReflect.Descriptor instead.
+func (*MeetupAttendeesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *MeetupPeopleRequest) GetConversationId() uint64 {
+func (x *MeetupAttendeesRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *MeetupPeopleRequest) GetSeq() uint64 {
+func (x *MeetupAttendeesRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *MeetupPeopleRequest) GetDate() uint32 {
+func (x *MeetupAttendeesRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *MeetupPeopleRequest) GetState() Attendance_State {
+func (x *MeetupAttendeesRequest) GetState() Attendance_State {
 	if x != nil {
 		return x.State
 	}
 	return Attendance_STATE_UNSPECIFIED
 }
 
-func (x *MeetupPeopleRequest) GetCursor() string {
+func (x *MeetupAttendeesRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *MeetupPeopleRequest) GetLimit() uint32 {
+func (x *MeetupAttendeesRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-// MeetupPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more.
-type MeetupPeopleResponse struct {
+// MeetupAttendeesResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more.
+type MeetupAttendeesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*Attendee            `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1712,20 +1712,20 @@ type MeetupPeopleResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MeetupPeopleResponse) Reset() {
-	*x = MeetupPeopleResponse{}
+func (x *MeetupAttendeesResponse) Reset() {
+	*x = MeetupAttendeesResponse{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MeetupPeopleResponse) String() string {
+func (x *MeetupAttendeesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MeetupPeopleResponse) ProtoMessage() {}
+func (*MeetupAttendeesResponse) ProtoMessage() {}
 
-func (x *MeetupPeopleResponse) ProtoReflect() protoreflect.Message {
+func (x *MeetupAttendeesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1737,19 +1737,19 @@ func (x *MeetupPeopleResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MeetupPeopleResponse.ProtoReflect.Descriptor instead.
-func (*MeetupPeopleResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MeetupAttendeesResponse.ProtoReflect.Descriptor instead.
+func (*MeetupAttendeesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *MeetupPeopleResponse) GetPeople() []*Attendee {
+func (x *MeetupAttendeesResponse) GetPeople() []*Attendee {
 	if x != nil {
 		return x.People
 	}
 	return nil
 }
 
-func (x *MeetupPeopleResponse) GetCursor() string {
+func (x *MeetupAttendeesResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -1816,32 +1816,32 @@ func (x *Attendee) GetArrived() bool {
 	return false
 }
 
-type TurnAwayRequest struct {
+type RemoveAttendeeRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The default is 1.
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Let them answer again. People with the state TURNED_AWAY lists them.
+	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Let them answer again. People with the state REMOVED_BY_ORGANISER lists them.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TurnAwayRequest) Reset() {
-	*x = TurnAwayRequest{}
+func (x *RemoveAttendeeRequest) Reset() {
+	*x = RemoveAttendeeRequest{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TurnAwayRequest) String() string {
+func (x *RemoveAttendeeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TurnAwayRequest) ProtoMessage() {}
+func (*RemoveAttendeeRequest) ProtoMessage() {}
 
-func (x *TurnAwayRequest) ProtoReflect() protoreflect.Message {
+func (x *RemoveAttendeeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1853,73 +1853,73 @@ func (x *TurnAwayRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TurnAwayRequest.ProtoReflect.Descriptor instead.
-func (*TurnAwayRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveAttendeeRequest.ProtoReflect.Descriptor instead.
+func (*RemoveAttendeeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *TurnAwayRequest) GetConversationId() uint64 {
+func (x *RemoveAttendeeRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *TurnAwayRequest) GetRequestId() string {
+func (x *RemoveAttendeeRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *TurnAwayRequest) GetSeq() uint64 {
+func (x *RemoveAttendeeRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *TurnAwayRequest) GetDate() uint32 {
+func (x *RemoveAttendeeRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *TurnAwayRequest) GetUserId() string {
+func (x *RemoveAttendeeRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *TurnAwayRequest) GetUndo() bool {
+func (x *RemoveAttendeeRequest) GetUndo() bool {
 	if x != nil {
 		return x.Undo
 	}
 	return false
 }
 
-type TurnAwayResponse struct {
+type RemoveAttendeeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TurnAwayResponse) Reset() {
-	*x = TurnAwayResponse{}
+func (x *RemoveAttendeeResponse) Reset() {
+	*x = RemoveAttendeeResponse{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TurnAwayResponse) String() string {
+func (x *RemoveAttendeeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TurnAwayResponse) ProtoMessage() {}
+func (*RemoveAttendeeResponse) ProtoMessage() {}
 
-func (x *TurnAwayResponse) ProtoReflect() protoreflect.Message {
+func (x *RemoveAttendeeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1931,8 +1931,8 @@ func (x *TurnAwayResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TurnAwayResponse.ProtoReflect.Descriptor instead.
-func (*TurnAwayResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RemoveAttendeeResponse.ProtoReflect.Descriptor instead.
+func (*RemoveAttendeeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{23}
 }
 
@@ -2185,7 +2185,7 @@ func (x *DownloadMeetupResponse) GetCalendar() string {
 	return ""
 }
 
-type SeenAtMeetupRequest struct {
+type MaySeeAttendeeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // With the caller, through the tribe.
@@ -2193,20 +2193,20 @@ type SeenAtMeetupRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SeenAtMeetupRequest) Reset() {
-	*x = SeenAtMeetupRequest{}
+func (x *MaySeeAttendeeRequest) Reset() {
+	*x = MaySeeAttendeeRequest{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SeenAtMeetupRequest) String() string {
+func (x *MaySeeAttendeeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SeenAtMeetupRequest) ProtoMessage() {}
+func (*MaySeeAttendeeRequest) ProtoMessage() {}
 
-func (x *SeenAtMeetupRequest) ProtoReflect() protoreflect.Message {
+func (x *MaySeeAttendeeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2218,46 +2218,46 @@ func (x *SeenAtMeetupRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SeenAtMeetupRequest.ProtoReflect.Descriptor instead.
-func (*SeenAtMeetupRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MaySeeAttendeeRequest.ProtoReflect.Descriptor instead.
+func (*MaySeeAttendeeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *SeenAtMeetupRequest) GetUserId() string {
+func (x *MaySeeAttendeeRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *SeenAtMeetupRequest) GetAcquainted() bool {
+func (x *MaySeeAttendeeRequest) GetAcquainted() bool {
 	if x != nil {
 		return x.Acquainted
 	}
 	return false
 }
 
-type SeenAtMeetupResponse struct {
+type MaySeeAttendeeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SeenAtMeetupResponse) Reset() {
-	*x = SeenAtMeetupResponse{}
+func (x *MaySeeAttendeeResponse) Reset() {
+	*x = MaySeeAttendeeResponse{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SeenAtMeetupResponse) String() string {
+func (x *MaySeeAttendeeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SeenAtMeetupResponse) ProtoMessage() {}
+func (*MaySeeAttendeeResponse) ProtoMessage() {}
 
-func (x *SeenAtMeetupResponse) ProtoReflect() protoreflect.Message {
+func (x *MaySeeAttendeeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2269,12 +2269,12 @@ func (x *SeenAtMeetupResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SeenAtMeetupResponse.ProtoReflect.Descriptor instead.
-func (*SeenAtMeetupResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MaySeeAttendeeResponse.ProtoReflect.Descriptor instead.
+func (*MaySeeAttendeeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *SeenAtMeetupResponse) GetYes() bool {
+func (x *MaySeeAttendeeResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
@@ -2361,7 +2361,7 @@ func (*TickMeetupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{31}
 }
 
-type TellGatheredRequest struct {
+type NotifyAttendeesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	Dates         []uint32               `protobuf:"varint,2,rep,packed,name=dates,proto3" json:"dates,omitempty"` // Those that are still to be told, the latest first.
@@ -2373,20 +2373,20 @@ type TellGatheredRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TellGatheredRequest) Reset() {
-	*x = TellGatheredRequest{}
+func (x *NotifyAttendeesRequest) Reset() {
+	*x = NotifyAttendeesRequest{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TellGatheredRequest) String() string {
+func (x *NotifyAttendeesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TellGatheredRequest) ProtoMessage() {}
+func (*NotifyAttendeesRequest) ProtoMessage() {}
 
-func (x *TellGatheredRequest) ProtoReflect() protoreflect.Message {
+func (x *NotifyAttendeesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2398,73 +2398,73 @@ func (x *TellGatheredRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TellGatheredRequest.ProtoReflect.Descriptor instead.
-func (*TellGatheredRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotifyAttendeesRequest.ProtoReflect.Descriptor instead.
+func (*NotifyAttendeesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{32}
 }
 
-func (x *TellGatheredRequest) GetSeq() uint64 {
+func (x *NotifyAttendeesRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *TellGatheredRequest) GetDates() []uint32 {
+func (x *NotifyAttendeesRequest) GetDates() []uint32 {
 	if x != nil {
 		return x.Dates
 	}
 	return nil
 }
 
-func (x *TellGatheredRequest) GetWhy() PostNotice_Why {
+func (x *NotifyAttendeesRequest) GetWhy() PostNotice_Why {
 	if x != nil {
 		return x.Why
 	}
 	return PostNotice_WHY_UNSPECIFIED
 }
 
-func (x *TellGatheredRequest) GetState() uint32 {
+func (x *NotifyAttendeesRequest) GetState() uint32 {
 	if x != nil {
 		return x.State
 	}
 	return 0
 }
 
-func (x *TellGatheredRequest) GetTicket() uint64 {
+func (x *NotifyAttendeesRequest) GetTicket() uint64 {
 	if x != nil {
 		return x.Ticket
 	}
 	return 0
 }
 
-func (x *TellGatheredRequest) GetUnseat() bool {
+func (x *NotifyAttendeesRequest) GetUnseat() bool {
 	if x != nil {
 		return x.Unseat
 	}
 	return false
 }
 
-type TellGatheredResponse struct {
+type NotifyAttendeesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TellGatheredResponse) Reset() {
-	*x = TellGatheredResponse{}
+func (x *NotifyAttendeesResponse) Reset() {
+	*x = NotifyAttendeesResponse{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TellGatheredResponse) String() string {
+func (x *NotifyAttendeesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TellGatheredResponse) ProtoMessage() {}
+func (*NotifyAttendeesResponse) ProtoMessage() {}
 
-func (x *TellGatheredResponse) ProtoReflect() protoreflect.Message {
+func (x *NotifyAttendeesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2476,8 +2476,8 @@ func (x *TellGatheredResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TellGatheredResponse.ProtoReflect.Descriptor instead.
-func (*TellGatheredResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotifyAttendeesResponse.ProtoReflect.Descriptor instead.
+func (*NotifyAttendeesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{33}
 }
 
@@ -2561,27 +2561,27 @@ func (*AbandonMeetupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{35}
 }
 
-type PartRequest struct {
+type ApplyMeetupBlockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartRequest) Reset() {
-	*x = PartRequest{}
+func (x *ApplyMeetupBlockRequest) Reset() {
+	*x = ApplyMeetupBlockRequest{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartRequest) String() string {
+func (x *ApplyMeetupBlockRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartRequest) ProtoMessage() {}
+func (*ApplyMeetupBlockRequest) ProtoMessage() {}
 
-func (x *PartRequest) ProtoReflect() protoreflect.Message {
+func (x *ApplyMeetupBlockRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2593,38 +2593,38 @@ func (x *PartRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartRequest.ProtoReflect.Descriptor instead.
-func (*PartRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyMeetupBlockRequest.ProtoReflect.Descriptor instead.
+func (*ApplyMeetupBlockRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{36}
 }
 
-func (x *PartRequest) GetUser() uint64 {
+func (x *ApplyMeetupBlockRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type PartResponse struct {
+type ApplyMeetupBlockResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartResponse) Reset() {
-	*x = PartResponse{}
+func (x *ApplyMeetupBlockResponse) Reset() {
+	*x = ApplyMeetupBlockResponse{}
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartResponse) String() string {
+func (x *ApplyMeetupBlockResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartResponse) ProtoMessage() {}
+func (*ApplyMeetupBlockResponse) ProtoMessage() {}
 
-func (x *PartResponse) ProtoReflect() protoreflect.Message {
+func (x *ApplyMeetupBlockResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2636,8 +2636,8 @@ func (x *PartResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartResponse.ProtoReflect.Descriptor instead.
-func (*PartResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyMeetupBlockResponse.ProtoReflect.Descriptor instead.
+func (*ApplyMeetupBlockResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{37}
 }
 
@@ -3341,7 +3341,7 @@ type Meetup struct {
 	Organiser     uint32                 `protobuf:"varint,1,opt,name=organiser,proto3" json:"organiser,omitempty"` // Member number.
 	Dates         []*Meetup_Date         `protobuf:"bytes,2,rep,name=dates,proto3" json:"dates,omitempty"`
 	Zone          string                 `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
-	Repetition    *Repetition            `protobuf:"bytes,4,opt,name=repetition,proto3" json:"repetition,omitempty"`
+	Recurrence    *Recurrence            `protobuf:"bytes,4,opt,name=recurrence,proto3" json:"recurrence,omitempty"`
 	Area          string                 `protobuf:"bytes,5,opt,name=area,proto3" json:"area,omitempty"`
 	Seats         uint32                 `protobuf:"varint,6,opt,name=seats,proto3" json:"seats,omitempty"`
 	Guests        uint32                 `protobuf:"varint,7,opt,name=guests,proto3" json:"guests,omitempty"`
@@ -3403,9 +3403,9 @@ func (x *Meetup) GetZone() string {
 	return ""
 }
 
-func (x *Meetup) GetRepetition() *Repetition {
+func (x *Meetup) GetRecurrence() *Recurrence {
 	if x != nil {
-		return x.Repetition
+		return x.Recurrence
 	}
 	return nil
 }
@@ -3913,8 +3913,8 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\n" +
 	"$actors/feature/meetups/meetups.proto\x12\akith.v1\x1a$actors/feature/notices/notices.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\x01\n" +
 	"\n" +
-	"Repetition\x12/\n" +
-	"\x05every\x18\x01 \x01(\x0e2\x19.kith.v1.Repetition.EveryR\x05every\x12\x1a\n" +
+	"Recurrence\x12/\n" +
+	"\x05every\x18\x01 \x01(\x0e2\x19.kith.v1.Recurrence.EveryR\x05every\x12\x1a\n" +
 	"\binterval\x18\x02 \x01(\rR\binterval\x12\x14\n" +
 	"\x05times\x18\x03 \x01(\rR\x05times\"R\n" +
 	"\x05Every\x12\x15\n" +
@@ -3922,7 +3922,7 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x03DAY\x10\x01\x12\b\n" +
 	"\x04WEEK\x10\x02\x12\t\n" +
 	"\x05MONTH\x10\x03\x12\x14\n" +
-	"\x10WEEKDAY_OF_MONTH\x10\x04\"\x98\x02\n" +
+	"\x10WEEKDAY_OF_MONTH\x10\x04\"\xa1\x02\n" +
 	"\n" +
 	"Attendance\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
@@ -3930,14 +3930,14 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\bunlisted\x18\x03 \x01(\bR\bunlisted\x12\x14\n" +
 	"\x05place\x18\x04 \x01(\rR\x05place\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\tR\x04code\x12\x18\n" +
-	"\aarrived\x18\x06 \x01(\bR\aarrived\"a\n" +
+	"\aarrived\x18\x06 \x01(\bR\aarrived\"j\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05GOING\x10\x01\x12\v\n" +
 	"\aWAITING\x10\x02\x12\t\n" +
 	"\x05MAYBE\x10\x03\x12\r\n" +
-	"\tNOT_GOING\x10\x04\x12\x0f\n" +
-	"\vTURNED_AWAY\x10\x05\"\x82\x06\n" +
+	"\tNOT_GOING\x10\x04\x12\x18\n" +
+	"\x14REMOVED_BY_ORGANISER\x10\x05\"\x82\x06\n" +
 	"\n" +
 	"MeetupItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -3953,8 +3953,8 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	" \x01(\x03R\x06endsAt\x12\x12\n" +
 	"\x04zone\x18\v \x01(\tR\x04zone\x123\n" +
 	"\n" +
-	"repetition\x18\f \x01(\v2\x13.kith.v1.RepetitionR\n" +
-	"repetition\x12\x1c\n" +
+	"recurrence\x18\f \x01(\v2\x13.kith.v1.RecurrenceR\n" +
+	"recurrence\x12\x1c\n" +
 	"\tcancelled\x18\r \x01(\bR\tcancelled\x12\x12\n" +
 	"\x04area\x18\x0e \x01(\tR\x04area\x12\x18\n" +
 	"\aaddress\x18\x0f \x01(\tR\aaddress\x12\x1f\n" +
@@ -3984,8 +3984,8 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x04ends\x18\x06 \x01(\tR\x04ends\x12\x12\n" +
 	"\x04zone\x18\a \x01(\tR\x04zone\x123\n" +
 	"\n" +
-	"repetition\x18\b \x01(\v2\x13.kith.v1.RepetitionR\n" +
-	"repetition\x12\x12\n" +
+	"recurrence\x18\b \x01(\v2\x13.kith.v1.RecurrenceR\n" +
+	"recurrence\x12\x12\n" +
 	"\x04area\x18\t \x01(\tR\x04area\x12\x18\n" +
 	"\aaddress\x18\n" +
 	" \x01(\tR\aaddress\x12\x14\n" +
@@ -4059,30 +4059,30 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x06guests\x18\x06 \x01(\rR\x06guests\x12\x1a\n" +
 	"\bunlisted\x18\a \x01(\bR\bunlisted\"?\n" +
 	"\x14AnswerMeetupResponse\x12'\n" +
-	"\x04mine\x18\x01 \x01(\v2\x13.kith.v1.AttendanceR\x04mine\"\xc3\x01\n" +
-	"\x13MeetupPeopleRequest\x12'\n" +
+	"\x04mine\x18\x01 \x01(\v2\x13.kith.v1.AttendanceR\x04mine\"\xc6\x01\n" +
+	"\x16MeetupAttendeesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\x12/\n" +
 	"\x05state\x18\x04 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"Y\n" +
-	"\x14MeetupPeopleResponse\x12)\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\"\\\n" +
+	"\x17MeetupAttendeesResponse\x12)\n" +
 	"\x06people\x18\x01 \x03(\v2\x11.kith.v1.AttendeeR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"U\n" +
 	"\bAttendee\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06guests\x18\x02 \x01(\rR\x06guests\x12\x18\n" +
-	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xac\x01\n" +
-	"\x0fTurnAwayRequest\x12'\n" +
+	"\aarrived\x18\x03 \x01(\bR\aarrived\"\xb2\x01\n" +
+	"\x15RemoveAttendeeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x17\n" +
 	"\auser_id\x18\x05 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04undo\x18\x06 \x01(\bR\x04undo\"\x12\n" +
-	"\x10TurnAwayResponse\"\xab\x01\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\"\x18\n" +
+	"\x16RemoveAttendeeResponse\"\xab\x01\n" +
 	"\x0eCheckInRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4100,31 +4100,31 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\"4\n" +
 	"\x16DownloadMeetupResponse\x12\x1a\n" +
-	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"N\n" +
-	"\x13SeenAtMeetupRequest\x12\x17\n" +
+	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"P\n" +
+	"\x15MaySeeAttendeeRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"acquainted\x18\x02 \x01(\bR\n" +
-	"acquainted\"(\n" +
-	"\x14SeenAtMeetupResponse\x12\x10\n" +
+	"acquainted\"*\n" +
+	"\x16MaySeeAttendeeResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"%\n" +
 	"\x11TickMeetupRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x14\n" +
-	"\x12TickMeetupResponse\"\xae\x01\n" +
-	"\x13TellGatheredRequest\x12\x10\n" +
+	"\x12TickMeetupResponse\"\xb1\x01\n" +
+	"\x16NotifyAttendeesRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05dates\x18\x02 \x03(\rR\x05dates\x12)\n" +
 	"\x03why\x18\x03 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\rR\x05state\x12\x16\n" +
 	"\x06ticket\x18\x05 \x01(\x04R\x06ticket\x12\x16\n" +
-	"\x06unseat\x18\x06 \x01(\bR\x06unseat\"\x16\n" +
-	"\x14TellGatheredResponse\"(\n" +
+	"\x06unseat\x18\x06 \x01(\bR\x06unseat\"\x19\n" +
+	"\x17NotifyAttendeesResponse\"(\n" +
 	"\x14AbandonMeetupRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
-	"\x15AbandonMeetupResponse\"!\n" +
-	"\vPartRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\"\x0e\n" +
-	"\fPartResponse\"B\n" +
+	"\x15AbandonMeetupResponse\"-\n" +
+	"\x17ApplyMeetupBlockRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\x04R\x04user\"\x1a\n" +
+	"\x18ApplyMeetupBlockResponse\"B\n" +
 	"\x12DropMeetupsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x15\n" +
@@ -4166,8 +4166,8 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x05dates\x18\x02 \x03(\v2\x14.kith.v1.Meetup.DateR\x05dates\x12\x12\n" +
 	"\x04zone\x18\x03 \x01(\tR\x04zone\x123\n" +
 	"\n" +
-	"repetition\x18\x04 \x01(\v2\x13.kith.v1.RepetitionR\n" +
-	"repetition\x12\x12\n" +
+	"recurrence\x18\x04 \x01(\v2\x13.kith.v1.RecurrenceR\n" +
+	"recurrence\x12\x12\n" +
 	"\x04area\x18\x05 \x01(\tR\x04area\x12\x14\n" +
 	"\x05seats\x18\x06 \x01(\rR\x05seats\x12\x16\n" +
 	"\x06guests\x18\a \x01(\rR\x06guests\x12 \n" +
@@ -4213,7 +4213,7 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:S\x9a\xb5\x18O\b\xbe\x03\x1a/to show their meetups in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
-	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xf5\f\n" +
+	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xc4\r\n" +
 	"\aMeetups\x12`\n" +
 	"\x06Create\x12\x1c.kith.v1.CreateMeetupRequest\x1a\x1d.kith.v1.CreateMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
 	"\x03Get\x12\x19.kith.v1.GetMeetupRequest\x1a\x1a.kith.v1.GetMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
@@ -4222,16 +4222,18 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x06Change\x12\x1c.kith.v1.ChangeMeetupRequest\x1a\x1d.kith.v1.ChangeMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
 	"\x04Move\x12\x1a.kith.v1.MoveMeetupRequest\x1a\x1b.kith.v1.MoveMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12b\n" +
 	"\x06Cancel\x12\x1c.kith.v1.CancelMeetupRequest\x1a\x1d.kith.v1.CancelMeetupResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12`\n" +
-	"\x06Answer\x12\x1c.kith.v1.AnswerMeetupRequest\x1a\x1d.kith.v1.AnswerMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12c\n" +
-	"\x06People\x12\x1c.kith.v1.MeetupPeopleRequest\x1a\x1d.kith.v1.MeetupPeopleResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12\\\n" +
-	"\bTurnAway\x12\x18.kith.v1.TurnAwayRequest\x1a\x19.kith.v1.TurnAwayResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
+	"\x06Answer\x12\x1c.kith.v1.AnswerMeetupRequest\x1a\x1d.kith.v1.AnswerMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12l\n" +
+	"\tAttendees\x12\x1f.kith.v1.MeetupAttendeesRequest\x1a .kith.v1.MeetupAttendeesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12n\n" +
+	"\x0eRemoveAttendee\x12\x1e.kith.v1.RemoveAttendeeRequest\x1a\x1f.kith.v1.RemoveAttendeeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
 	"\aCheckIn\x12\x17.kith.v1.CheckInRequest\x1a\x18.kith.v1.CheckInResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
-	"\bDownload\x12\x1e.kith.v1.DownloadMeetupRequest\x1a\x1f.kith.v1.DownloadMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +
-	"\x04Seen\x12\x1c.kith.v1.SeenAtMeetupRequest\x1a\x1d.kith.v1.SeenAtMeetupResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
-	"\x04Tick\x12\x1a.kith.v1.TickMeetupRequest\x1a\x1b.kith.v1.TickMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
-	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12V\n" +
-	"\aAbandon\x12\x1d.kith.v1.AbandonMeetupRequest\x1a\x1e.kith.v1.AbandonMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12A\n" +
-	"\x04Part\x12\x14.kith.v1.PartRequest\x1a\x15.kith.v1.PartResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\bDownload\x12\x1e.kith.v1.DownloadMeetupRequest\x1a\x1f.kith.v1.DownloadMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12i\n" +
+	"\x0eMaySeeAttendee\x12\x1e.kith.v1.MaySeeAttendeeRequest\x1a\x1f.kith.v1.MaySeeAttendeeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x04Tick\x12\x1a.kith.v1.TickMeetupRequest\x1a\x1b.kith.v1.TickMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12`\n" +
+	"\n" +
+	"NotifyPage\x12\x1f.kith.v1.NotifyAttendeesRequest\x1a .kith.v1.NotifyAttendeesResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12V\n" +
+	"\aAbandon\x12\x1d.kith.v1.AbandonMeetupRequest\x1a\x1e.kith.v1.AbandonMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
+	"\n" +
+	"ApplyBlock\x12 .kith.v1.ApplyMeetupBlockRequest\x1a!.kith.v1.ApplyMeetupBlockResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\bDropPage\x12\x1b.kith.v1.DropMeetupsRequest\x1a\x1c.kith.v1.DropMeetupsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +
 	"\tCalendars\x12O\n" +
 	"\x04Open\x12\x1c.kith.v1.OpenCalendarRequest\x1a\x1d.kith.v1.OpenCalendarResponse\"\n" +
@@ -4256,92 +4258,92 @@ func file_actors_feature_meetups_meetups_proto_rawDescGZIP() []byte {
 var file_actors_feature_meetups_meetups_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_actors_feature_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_actors_feature_meetups_meetups_proto_goTypes = []any{
-	(Repetition_Every)(0),          // 0: kith.v1.Repetition.Every
-	(Attendance_State)(0),          // 1: kith.v1.Attendance.State
-	(Meetup_Date_Stage)(0),         // 2: kith.v1.Meetup.Date.Stage
-	(*Repetition)(nil),             // 3: kith.v1.Repetition
-	(*Attendance)(nil),             // 4: kith.v1.Attendance
-	(*MeetupItem)(nil),             // 5: kith.v1.MeetupItem
-	(*CreateMeetupRequest)(nil),    // 6: kith.v1.CreateMeetupRequest
-	(*CreateMeetupResponse)(nil),   // 7: kith.v1.CreateMeetupResponse
-	(*GetMeetupRequest)(nil),       // 8: kith.v1.GetMeetupRequest
-	(*GetMeetupResponse)(nil),      // 9: kith.v1.GetMeetupResponse
-	(*ListMeetupsRequest)(nil),     // 10: kith.v1.ListMeetupsRequest
-	(*ListMeetupsResponse)(nil),    // 11: kith.v1.ListMeetupsResponse
-	(*MyMeetupsRequest)(nil),       // 12: kith.v1.MyMeetupsRequest
-	(*MyMeetupsResponse)(nil),      // 13: kith.v1.MyMeetupsResponse
-	(*ChangeMeetupRequest)(nil),    // 14: kith.v1.ChangeMeetupRequest
-	(*ChangeMeetupResponse)(nil),   // 15: kith.v1.ChangeMeetupResponse
-	(*MoveMeetupRequest)(nil),      // 16: kith.v1.MoveMeetupRequest
-	(*MoveMeetupResponse)(nil),     // 17: kith.v1.MoveMeetupResponse
-	(*CancelMeetupRequest)(nil),    // 18: kith.v1.CancelMeetupRequest
-	(*CancelMeetupResponse)(nil),   // 19: kith.v1.CancelMeetupResponse
-	(*AnswerMeetupRequest)(nil),    // 20: kith.v1.AnswerMeetupRequest
-	(*AnswerMeetupResponse)(nil),   // 21: kith.v1.AnswerMeetupResponse
-	(*MeetupPeopleRequest)(nil),    // 22: kith.v1.MeetupPeopleRequest
-	(*MeetupPeopleResponse)(nil),   // 23: kith.v1.MeetupPeopleResponse
-	(*Attendee)(nil),               // 24: kith.v1.Attendee
-	(*TurnAwayRequest)(nil),        // 25: kith.v1.TurnAwayRequest
-	(*TurnAwayResponse)(nil),       // 26: kith.v1.TurnAwayResponse
-	(*CheckInRequest)(nil),         // 27: kith.v1.CheckInRequest
-	(*CheckInResponse)(nil),        // 28: kith.v1.CheckInResponse
-	(*DownloadMeetupRequest)(nil),  // 29: kith.v1.DownloadMeetupRequest
-	(*DownloadMeetupResponse)(nil), // 30: kith.v1.DownloadMeetupResponse
-	(*SeenAtMeetupRequest)(nil),    // 31: kith.v1.SeenAtMeetupRequest
-	(*SeenAtMeetupResponse)(nil),   // 32: kith.v1.SeenAtMeetupResponse
-	(*TickMeetupRequest)(nil),      // 33: kith.v1.TickMeetupRequest
-	(*TickMeetupResponse)(nil),     // 34: kith.v1.TickMeetupResponse
-	(*TellGatheredRequest)(nil),    // 35: kith.v1.TellGatheredRequest
-	(*TellGatheredResponse)(nil),   // 36: kith.v1.TellGatheredResponse
-	(*AbandonMeetupRequest)(nil),   // 37: kith.v1.AbandonMeetupRequest
-	(*AbandonMeetupResponse)(nil),  // 38: kith.v1.AbandonMeetupResponse
-	(*PartRequest)(nil),            // 39: kith.v1.PartRequest
-	(*PartResponse)(nil),           // 40: kith.v1.PartResponse
-	(*DropMeetupsRequest)(nil),     // 41: kith.v1.DropMeetupsRequest
-	(*DropMeetupsResponse)(nil),    // 42: kith.v1.DropMeetupsResponse
-	(*OpenCalendarRequest)(nil),    // 43: kith.v1.OpenCalendarRequest
-	(*OpenCalendarResponse)(nil),   // 44: kith.v1.OpenCalendarResponse
-	(*ListCalendarsRequest)(nil),   // 45: kith.v1.ListCalendarsRequest
-	(*ListCalendarsResponse)(nil),  // 46: kith.v1.ListCalendarsResponse
-	(*CalendarItem)(nil),           // 47: kith.v1.CalendarItem
-	(*CloseCalendarRequest)(nil),   // 48: kith.v1.CloseCalendarRequest
-	(*CloseCalendarResponse)(nil),  // 49: kith.v1.CloseCalendarResponse
-	(*CalendarOwnerRequest)(nil),   // 50: kith.v1.CalendarOwnerRequest
-	(*CalendarOwnerResponse)(nil),  // 51: kith.v1.CalendarOwnerResponse
-	(*ReadCalendarRequest)(nil),    // 52: kith.v1.ReadCalendarRequest
-	(*ReadCalendarResponse)(nil),   // 53: kith.v1.ReadCalendarResponse
-	(*MeetupChanged)(nil),          // 54: kith.v1.MeetupChanged
-	(*AttendanceChanged)(nil),      // 55: kith.v1.AttendanceChanged
-	(*Meetup)(nil),                 // 56: kith.v1.Meetup
-	(*MeetupAddress)(nil),          // 57: kith.v1.MeetupAddress
-	(*OpenMeetup)(nil),             // 58: kith.v1.OpenMeetup
-	(*MeetupTally)(nil),            // 59: kith.v1.MeetupTally
-	(*MeetupAnswer)(nil),           // 60: kith.v1.MeetupAnswer
-	(*MeetupTicket)(nil),           // 61: kith.v1.MeetupTicket
-	(*Calendar)(nil),               // 62: kith.v1.Calendar
-	(*CalendarsChanged)(nil),       // 63: kith.v1.CalendarsChanged
-	(*Meetup_Date)(nil),            // 64: kith.v1.Meetup.Date
-	(*Readers)(nil),                // 65: kith.v1.Readers
-	(PostNotice_Why)(0),            // 66: kith.v1.PostNotice.Why
+	(Recurrence_Every)(0),            // 0: kith.v1.Recurrence.Every
+	(Attendance_State)(0),            // 1: kith.v1.Attendance.State
+	(Meetup_Date_Stage)(0),           // 2: kith.v1.Meetup.Date.Stage
+	(*Recurrence)(nil),               // 3: kith.v1.Recurrence
+	(*Attendance)(nil),               // 4: kith.v1.Attendance
+	(*MeetupItem)(nil),               // 5: kith.v1.MeetupItem
+	(*CreateMeetupRequest)(nil),      // 6: kith.v1.CreateMeetupRequest
+	(*CreateMeetupResponse)(nil),     // 7: kith.v1.CreateMeetupResponse
+	(*GetMeetupRequest)(nil),         // 8: kith.v1.GetMeetupRequest
+	(*GetMeetupResponse)(nil),        // 9: kith.v1.GetMeetupResponse
+	(*ListMeetupsRequest)(nil),       // 10: kith.v1.ListMeetupsRequest
+	(*ListMeetupsResponse)(nil),      // 11: kith.v1.ListMeetupsResponse
+	(*MyMeetupsRequest)(nil),         // 12: kith.v1.MyMeetupsRequest
+	(*MyMeetupsResponse)(nil),        // 13: kith.v1.MyMeetupsResponse
+	(*ChangeMeetupRequest)(nil),      // 14: kith.v1.ChangeMeetupRequest
+	(*ChangeMeetupResponse)(nil),     // 15: kith.v1.ChangeMeetupResponse
+	(*MoveMeetupRequest)(nil),        // 16: kith.v1.MoveMeetupRequest
+	(*MoveMeetupResponse)(nil),       // 17: kith.v1.MoveMeetupResponse
+	(*CancelMeetupRequest)(nil),      // 18: kith.v1.CancelMeetupRequest
+	(*CancelMeetupResponse)(nil),     // 19: kith.v1.CancelMeetupResponse
+	(*AnswerMeetupRequest)(nil),      // 20: kith.v1.AnswerMeetupRequest
+	(*AnswerMeetupResponse)(nil),     // 21: kith.v1.AnswerMeetupResponse
+	(*MeetupAttendeesRequest)(nil),   // 22: kith.v1.MeetupAttendeesRequest
+	(*MeetupAttendeesResponse)(nil),  // 23: kith.v1.MeetupAttendeesResponse
+	(*Attendee)(nil),                 // 24: kith.v1.Attendee
+	(*RemoveAttendeeRequest)(nil),    // 25: kith.v1.RemoveAttendeeRequest
+	(*RemoveAttendeeResponse)(nil),   // 26: kith.v1.RemoveAttendeeResponse
+	(*CheckInRequest)(nil),           // 27: kith.v1.CheckInRequest
+	(*CheckInResponse)(nil),          // 28: kith.v1.CheckInResponse
+	(*DownloadMeetupRequest)(nil),    // 29: kith.v1.DownloadMeetupRequest
+	(*DownloadMeetupResponse)(nil),   // 30: kith.v1.DownloadMeetupResponse
+	(*MaySeeAttendeeRequest)(nil),    // 31: kith.v1.MaySeeAttendeeRequest
+	(*MaySeeAttendeeResponse)(nil),   // 32: kith.v1.MaySeeAttendeeResponse
+	(*TickMeetupRequest)(nil),        // 33: kith.v1.TickMeetupRequest
+	(*TickMeetupResponse)(nil),       // 34: kith.v1.TickMeetupResponse
+	(*NotifyAttendeesRequest)(nil),   // 35: kith.v1.NotifyAttendeesRequest
+	(*NotifyAttendeesResponse)(nil),  // 36: kith.v1.NotifyAttendeesResponse
+	(*AbandonMeetupRequest)(nil),     // 37: kith.v1.AbandonMeetupRequest
+	(*AbandonMeetupResponse)(nil),    // 38: kith.v1.AbandonMeetupResponse
+	(*ApplyMeetupBlockRequest)(nil),  // 39: kith.v1.ApplyMeetupBlockRequest
+	(*ApplyMeetupBlockResponse)(nil), // 40: kith.v1.ApplyMeetupBlockResponse
+	(*DropMeetupsRequest)(nil),       // 41: kith.v1.DropMeetupsRequest
+	(*DropMeetupsResponse)(nil),      // 42: kith.v1.DropMeetupsResponse
+	(*OpenCalendarRequest)(nil),      // 43: kith.v1.OpenCalendarRequest
+	(*OpenCalendarResponse)(nil),     // 44: kith.v1.OpenCalendarResponse
+	(*ListCalendarsRequest)(nil),     // 45: kith.v1.ListCalendarsRequest
+	(*ListCalendarsResponse)(nil),    // 46: kith.v1.ListCalendarsResponse
+	(*CalendarItem)(nil),             // 47: kith.v1.CalendarItem
+	(*CloseCalendarRequest)(nil),     // 48: kith.v1.CloseCalendarRequest
+	(*CloseCalendarResponse)(nil),    // 49: kith.v1.CloseCalendarResponse
+	(*CalendarOwnerRequest)(nil),     // 50: kith.v1.CalendarOwnerRequest
+	(*CalendarOwnerResponse)(nil),    // 51: kith.v1.CalendarOwnerResponse
+	(*ReadCalendarRequest)(nil),      // 52: kith.v1.ReadCalendarRequest
+	(*ReadCalendarResponse)(nil),     // 53: kith.v1.ReadCalendarResponse
+	(*MeetupChanged)(nil),            // 54: kith.v1.MeetupChanged
+	(*AttendanceChanged)(nil),        // 55: kith.v1.AttendanceChanged
+	(*Meetup)(nil),                   // 56: kith.v1.Meetup
+	(*MeetupAddress)(nil),            // 57: kith.v1.MeetupAddress
+	(*OpenMeetup)(nil),               // 58: kith.v1.OpenMeetup
+	(*MeetupTally)(nil),              // 59: kith.v1.MeetupTally
+	(*MeetupAnswer)(nil),             // 60: kith.v1.MeetupAnswer
+	(*MeetupTicket)(nil),             // 61: kith.v1.MeetupTicket
+	(*Calendar)(nil),                 // 62: kith.v1.Calendar
+	(*CalendarsChanged)(nil),         // 63: kith.v1.CalendarsChanged
+	(*Meetup_Date)(nil),              // 64: kith.v1.Meetup.Date
+	(*Readers)(nil),                  // 65: kith.v1.Readers
+	(PostNotice_Why)(0),              // 66: kith.v1.PostNotice.Why
 }
 var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.Repetition.every:type_name -> kith.v1.Repetition.Every
+	0,  // 0: kith.v1.Recurrence.every:type_name -> kith.v1.Recurrence.Every
 	1,  // 1: kith.v1.Attendance.state:type_name -> kith.v1.Attendance.State
-	3,  // 2: kith.v1.MeetupItem.repetition:type_name -> kith.v1.Repetition
+	3,  // 2: kith.v1.MeetupItem.recurrence:type_name -> kith.v1.Recurrence
 	4,  // 3: kith.v1.MeetupItem.mine:type_name -> kith.v1.Attendance
-	3,  // 4: kith.v1.CreateMeetupRequest.repetition:type_name -> kith.v1.Repetition
+	3,  // 4: kith.v1.CreateMeetupRequest.recurrence:type_name -> kith.v1.Recurrence
 	65, // 5: kith.v1.CreateMeetupRequest.readers:type_name -> kith.v1.Readers
 	5,  // 6: kith.v1.GetMeetupResponse.meetup:type_name -> kith.v1.MeetupItem
 	5,  // 7: kith.v1.ListMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
 	5,  // 8: kith.v1.MyMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
 	1,  // 9: kith.v1.AnswerMeetupRequest.state:type_name -> kith.v1.Attendance.State
 	4,  // 10: kith.v1.AnswerMeetupResponse.mine:type_name -> kith.v1.Attendance
-	1,  // 11: kith.v1.MeetupPeopleRequest.state:type_name -> kith.v1.Attendance.State
-	24, // 12: kith.v1.MeetupPeopleResponse.people:type_name -> kith.v1.Attendee
-	66, // 13: kith.v1.TellGatheredRequest.why:type_name -> kith.v1.PostNotice.Why
+	1,  // 11: kith.v1.MeetupAttendeesRequest.state:type_name -> kith.v1.Attendance.State
+	24, // 12: kith.v1.MeetupAttendeesResponse.people:type_name -> kith.v1.Attendee
+	66, // 13: kith.v1.NotifyAttendeesRequest.why:type_name -> kith.v1.PostNotice.Why
 	47, // 14: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
 	64, // 15: kith.v1.Meetup.dates:type_name -> kith.v1.Meetup.Date
-	3,  // 16: kith.v1.Meetup.repetition:type_name -> kith.v1.Repetition
+	3,  // 16: kith.v1.Meetup.recurrence:type_name -> kith.v1.Recurrence
 	1,  // 17: kith.v1.MeetupAnswer.state:type_name -> kith.v1.Attendance.State
 	2,  // 18: kith.v1.Meetup.Date.stage:type_name -> kith.v1.Meetup.Date.Stage
 	6,  // 19: kith.v1.Meetups.Create:input_type -> kith.v1.CreateMeetupRequest
@@ -4352,15 +4354,15 @@ var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	16, // 24: kith.v1.Meetups.Move:input_type -> kith.v1.MoveMeetupRequest
 	18, // 25: kith.v1.Meetups.Cancel:input_type -> kith.v1.CancelMeetupRequest
 	20, // 26: kith.v1.Meetups.Answer:input_type -> kith.v1.AnswerMeetupRequest
-	22, // 27: kith.v1.Meetups.People:input_type -> kith.v1.MeetupPeopleRequest
-	25, // 28: kith.v1.Meetups.TurnAway:input_type -> kith.v1.TurnAwayRequest
+	22, // 27: kith.v1.Meetups.Attendees:input_type -> kith.v1.MeetupAttendeesRequest
+	25, // 28: kith.v1.Meetups.RemoveAttendee:input_type -> kith.v1.RemoveAttendeeRequest
 	27, // 29: kith.v1.Meetups.CheckIn:input_type -> kith.v1.CheckInRequest
 	29, // 30: kith.v1.Meetups.Download:input_type -> kith.v1.DownloadMeetupRequest
-	31, // 31: kith.v1.Meetups.Seen:input_type -> kith.v1.SeenAtMeetupRequest
+	31, // 31: kith.v1.Meetups.MaySeeAttendee:input_type -> kith.v1.MaySeeAttendeeRequest
 	33, // 32: kith.v1.Meetups.Tick:input_type -> kith.v1.TickMeetupRequest
-	35, // 33: kith.v1.Meetups.TellPage:input_type -> kith.v1.TellGatheredRequest
+	35, // 33: kith.v1.Meetups.NotifyPage:input_type -> kith.v1.NotifyAttendeesRequest
 	37, // 34: kith.v1.Meetups.Abandon:input_type -> kith.v1.AbandonMeetupRequest
-	39, // 35: kith.v1.Meetups.Part:input_type -> kith.v1.PartRequest
+	39, // 35: kith.v1.Meetups.ApplyBlock:input_type -> kith.v1.ApplyMeetupBlockRequest
 	41, // 36: kith.v1.Meetups.DropPage:input_type -> kith.v1.DropMeetupsRequest
 	43, // 37: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
 	45, // 38: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
@@ -4375,15 +4377,15 @@ var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	17, // 47: kith.v1.Meetups.Move:output_type -> kith.v1.MoveMeetupResponse
 	19, // 48: kith.v1.Meetups.Cancel:output_type -> kith.v1.CancelMeetupResponse
 	21, // 49: kith.v1.Meetups.Answer:output_type -> kith.v1.AnswerMeetupResponse
-	23, // 50: kith.v1.Meetups.People:output_type -> kith.v1.MeetupPeopleResponse
-	26, // 51: kith.v1.Meetups.TurnAway:output_type -> kith.v1.TurnAwayResponse
+	23, // 50: kith.v1.Meetups.Attendees:output_type -> kith.v1.MeetupAttendeesResponse
+	26, // 51: kith.v1.Meetups.RemoveAttendee:output_type -> kith.v1.RemoveAttendeeResponse
 	28, // 52: kith.v1.Meetups.CheckIn:output_type -> kith.v1.CheckInResponse
 	30, // 53: kith.v1.Meetups.Download:output_type -> kith.v1.DownloadMeetupResponse
-	32, // 54: kith.v1.Meetups.Seen:output_type -> kith.v1.SeenAtMeetupResponse
+	32, // 54: kith.v1.Meetups.MaySeeAttendee:output_type -> kith.v1.MaySeeAttendeeResponse
 	34, // 55: kith.v1.Meetups.Tick:output_type -> kith.v1.TickMeetupResponse
-	36, // 56: kith.v1.Meetups.TellPage:output_type -> kith.v1.TellGatheredResponse
+	36, // 56: kith.v1.Meetups.NotifyPage:output_type -> kith.v1.NotifyAttendeesResponse
 	38, // 57: kith.v1.Meetups.Abandon:output_type -> kith.v1.AbandonMeetupResponse
-	40, // 58: kith.v1.Meetups.Part:output_type -> kith.v1.PartResponse
+	40, // 58: kith.v1.Meetups.ApplyBlock:output_type -> kith.v1.ApplyMeetupBlockResponse
 	42, // 59: kith.v1.Meetups.DropPage:output_type -> kith.v1.DropMeetupsResponse
 	44, // 60: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
 	46, // 61: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse

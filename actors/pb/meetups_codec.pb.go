@@ -3,11 +3,11 @@
 
 package pb
 
-func (m *Repetition) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Repetition) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Repetition) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Repetition) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Repetition) CloneVT() *Repetition                         { return ProtoClone(m).(*Repetition) }
+func (m *Recurrence) SizeVT() int                                  { return ProtoSize(m) }
+func (m *Recurrence) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *Recurrence) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *Recurrence) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *Recurrence) CloneVT() *Recurrence                         { return ProtoClone(m).(*Recurrence) }
 
 func (m *Attendance) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Attendance) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -171,24 +171,24 @@ func (m *AnswerMeetupResponse) CloneVT() *AnswerMeetupResponse {
 	return ProtoClone(m).(*AnswerMeetupResponse)
 }
 
-func (m *MeetupPeopleRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *MeetupPeopleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *MeetupPeopleRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MeetupAttendeesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MeetupAttendeesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MeetupAttendeesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *MeetupPeopleRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *MeetupPeopleRequest) CloneVT() *MeetupPeopleRequest {
-	return ProtoClone(m).(*MeetupPeopleRequest)
+func (m *MeetupAttendeesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MeetupAttendeesRequest) CloneVT() *MeetupAttendeesRequest {
+	return ProtoClone(m).(*MeetupAttendeesRequest)
 }
 
-func (m *MeetupPeopleResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *MeetupPeopleResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *MeetupPeopleResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MeetupAttendeesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MeetupAttendeesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MeetupAttendeesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *MeetupPeopleResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *MeetupPeopleResponse) CloneVT() *MeetupPeopleResponse {
-	return ProtoClone(m).(*MeetupPeopleResponse)
+func (m *MeetupAttendeesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MeetupAttendeesResponse) CloneVT() *MeetupAttendeesResponse {
+	return ProtoClone(m).(*MeetupAttendeesResponse)
 }
 
 func (m *Attendee) SizeVT() int                                  { return ProtoSize(m) }
@@ -197,21 +197,25 @@ func (m *Attendee) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoM
 func (m *Attendee) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Attendee) CloneVT() *Attendee                           { return ProtoClone(m).(*Attendee) }
 
-func (m *TurnAwayRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TurnAwayRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TurnAwayRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveAttendeeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveAttendeeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveAttendeeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TurnAwayRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TurnAwayRequest) CloneVT() *TurnAwayRequest  { return ProtoClone(m).(*TurnAwayRequest) }
+func (m *RemoveAttendeeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveAttendeeRequest) CloneVT() *RemoveAttendeeRequest {
+	return ProtoClone(m).(*RemoveAttendeeRequest)
+}
 
-func (m *TurnAwayResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TurnAwayResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TurnAwayResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RemoveAttendeeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RemoveAttendeeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RemoveAttendeeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TurnAwayResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TurnAwayResponse) CloneVT() *TurnAwayResponse { return ProtoClone(m).(*TurnAwayResponse) }
+func (m *RemoveAttendeeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RemoveAttendeeResponse) CloneVT() *RemoveAttendeeResponse {
+	return ProtoClone(m).(*RemoveAttendeeResponse)
+}
 
 func (m *CheckInRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CheckInRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -249,24 +253,24 @@ func (m *DownloadMeetupResponse) CloneVT() *DownloadMeetupResponse {
 	return ProtoClone(m).(*DownloadMeetupResponse)
 }
 
-func (m *SeenAtMeetupRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SeenAtMeetupRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SeenAtMeetupRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MaySeeAttendeeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MaySeeAttendeeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MaySeeAttendeeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SeenAtMeetupRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SeenAtMeetupRequest) CloneVT() *SeenAtMeetupRequest {
-	return ProtoClone(m).(*SeenAtMeetupRequest)
+func (m *MaySeeAttendeeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MaySeeAttendeeRequest) CloneVT() *MaySeeAttendeeRequest {
+	return ProtoClone(m).(*MaySeeAttendeeRequest)
 }
 
-func (m *SeenAtMeetupResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SeenAtMeetupResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SeenAtMeetupResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MaySeeAttendeeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MaySeeAttendeeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MaySeeAttendeeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SeenAtMeetupResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SeenAtMeetupResponse) CloneVT() *SeenAtMeetupResponse {
-	return ProtoClone(m).(*SeenAtMeetupResponse)
+func (m *MaySeeAttendeeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MaySeeAttendeeResponse) CloneVT() *MaySeeAttendeeResponse {
+	return ProtoClone(m).(*MaySeeAttendeeResponse)
 }
 
 func (m *TickMeetupRequest) SizeVT() int                { return ProtoSize(m) }
@@ -287,24 +291,24 @@ func (m *TickMeetupResponse) CloneVT() *TickMeetupResponse {
 	return ProtoClone(m).(*TickMeetupResponse)
 }
 
-func (m *TellGatheredRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TellGatheredRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TellGatheredRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotifyAttendeesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyAttendeesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyAttendeesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TellGatheredRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TellGatheredRequest) CloneVT() *TellGatheredRequest {
-	return ProtoClone(m).(*TellGatheredRequest)
+func (m *NotifyAttendeesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyAttendeesRequest) CloneVT() *NotifyAttendeesRequest {
+	return ProtoClone(m).(*NotifyAttendeesRequest)
 }
 
-func (m *TellGatheredResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TellGatheredResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TellGatheredResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotifyAttendeesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyAttendeesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyAttendeesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TellGatheredResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TellGatheredResponse) CloneVT() *TellGatheredResponse {
-	return ProtoClone(m).(*TellGatheredResponse)
+func (m *NotifyAttendeesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyAttendeesResponse) CloneVT() *NotifyAttendeesResponse {
+	return ProtoClone(m).(*NotifyAttendeesResponse)
 }
 
 func (m *AbandonMeetupRequest) SizeVT() int                { return ProtoSize(m) }
@@ -327,17 +331,25 @@ func (m *AbandonMeetupResponse) CloneVT() *AbandonMeetupResponse {
 	return ProtoClone(m).(*AbandonMeetupResponse)
 }
 
-func (m *PartRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PartRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PartRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PartRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PartRequest) CloneVT() *PartRequest                        { return ProtoClone(m).(*PartRequest) }
+func (m *ApplyMeetupBlockRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyMeetupBlockRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyMeetupBlockRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ApplyMeetupBlockRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyMeetupBlockRequest) CloneVT() *ApplyMeetupBlockRequest {
+	return ProtoClone(m).(*ApplyMeetupBlockRequest)
+}
 
-func (m *PartResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PartResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PartResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PartResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PartResponse) CloneVT() *PartResponse                       { return ProtoClone(m).(*PartResponse) }
+func (m *ApplyMeetupBlockResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyMeetupBlockResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyMeetupBlockResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ApplyMeetupBlockResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyMeetupBlockResponse) CloneVT() *ApplyMeetupBlockResponse {
+	return ProtoClone(m).(*ApplyMeetupBlockResponse)
+}
 
 func (m *DropMeetupsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *DropMeetupsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

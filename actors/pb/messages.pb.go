@@ -98,8 +98,8 @@ const (
 	Generated_SELF_HARM          Generated_Ending = 8  // As BLOCKED, but the person may be in danger. Show where they find help.
 	Generated_UNREVIEWED         Generated_Ending = 9  // The reviewer could not be reached.
 	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile, or the timer under which it was asked.
-	Generated_NOT_AGREED         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
-	Generated_NONE_LEFT          Generated_Ending = 12 // They have used up their questions for now.
+	Generated_NO_CONSENT         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
+	Generated_QUOTA_EXCEEDED     Generated_Ending = 12 // They have used up their questions for now.
 	Generated_BUSY               Generated_Ending = 13 // Too many of their questions are open.
 	Generated_REFUSED            Generated_Ending = 14 // They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know.
 	Generated_NO_TEXT            Generated_Ending = 15 // The message has no words, and an assistant reads nothing else.
@@ -120,8 +120,8 @@ var (
 		8:  "SELF_HARM",
 		9:  "UNREVIEWED",
 		10: "WITHDRAWN",
-		11: "NOT_AGREED",
-		12: "NONE_LEFT",
+		11: "NO_CONSENT",
+		12: "QUOTA_EXCEEDED",
 		13: "BUSY",
 		14: "REFUSED",
 		15: "NO_TEXT",
@@ -139,8 +139,8 @@ var (
 		"SELF_HARM":          8,
 		"UNREVIEWED":         9,
 		"WITHDRAWN":          10,
-		"NOT_AGREED":         11,
-		"NONE_LEFT":          12,
+		"NO_CONSENT":         11,
+		"QUOTA_EXCEEDED":     12,
 		"BUSY":               13,
 		"REFUSED":            14,
 		"NO_TEXT":            15,
@@ -551,7 +551,7 @@ func (x *ForwardResponse) GetSeqs() []uint64 {
 	return nil
 }
 
-type LendRequest struct {
+type ReadForForwardRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
@@ -559,20 +559,20 @@ type LendRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *LendRequest) Reset() {
-	*x = LendRequest{}
+func (x *ReadForForwardRequest) Reset() {
+	*x = ReadForForwardRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LendRequest) String() string {
+func (x *ReadForForwardRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LendRequest) ProtoMessage() {}
+func (*ReadForForwardRequest) ProtoMessage() {}
 
-func (x *LendRequest) ProtoReflect() protoreflect.Message {
+func (x *ReadForForwardRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -584,46 +584,46 @@ func (x *LendRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LendRequest.ProtoReflect.Descriptor instead.
-func (*LendRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReadForForwardRequest.ProtoReflect.Descriptor instead.
+func (*ReadForForwardRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *LendRequest) GetConversationId() uint64 {
+func (x *ReadForForwardRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *LendRequest) GetSeqs() []uint64 {
+func (x *ReadForForwardRequest) GetSeqs() []uint64 {
 	if x != nil {
 		return x.Seqs
 	}
 	return nil
 }
 
-type LendResponse struct {
+type ReadForForwardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      []*ForwardedMessage    `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LendResponse) Reset() {
-	*x = LendResponse{}
+func (x *ReadForForwardResponse) Reset() {
+	*x = ReadForForwardResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LendResponse) String() string {
+func (x *ReadForForwardResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LendResponse) ProtoMessage() {}
+func (*ReadForForwardResponse) ProtoMessage() {}
 
-func (x *LendResponse) ProtoReflect() protoreflect.Message {
+func (x *ReadForForwardResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -635,12 +635,12 @@ func (x *LendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LendResponse.ProtoReflect.Descriptor instead.
-func (*LendResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReadForForwardResponse.ProtoReflect.Descriptor instead.
+func (*ReadForForwardResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *LendResponse) GetMessages() []*ForwardedMessage {
+func (x *ReadForForwardResponse) GetMessages() []*ForwardedMessage {
 	if x != nil {
 		return x.Messages
 	}
@@ -723,7 +723,7 @@ func (x *ForwardedMessage) GetGenerated() *Generated {
 	return nil
 }
 
-type BoundRequest struct {
+type IsProtectedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -731,20 +731,20 @@ type BoundRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *BoundRequest) Reset() {
-	*x = BoundRequest{}
+func (x *IsProtectedRequest) Reset() {
+	*x = IsProtectedRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BoundRequest) String() string {
+func (x *IsProtectedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BoundRequest) ProtoMessage() {}
+func (*IsProtectedRequest) ProtoMessage() {}
 
-func (x *BoundRequest) ProtoReflect() protoreflect.Message {
+func (x *IsProtectedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -756,47 +756,47 @@ func (x *BoundRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BoundRequest.ProtoReflect.Descriptor instead.
-func (*BoundRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsProtectedRequest.ProtoReflect.Descriptor instead.
+func (*IsProtectedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *BoundRequest) GetConversationId() uint64 {
+func (x *IsProtectedRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *BoundRequest) GetSeq() uint64 {
+func (x *IsProtectedRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type BoundResponse struct {
+type IsProtectedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	Fleeting      bool                   `protobuf:"varint,2,opt,name=fleeting,proto3" json:"fleeting,omitempty"` // The message is a post that is meant to disappear.
+	Ephemeral     bool                   `protobuf:"varint,2,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // The message is a post that is meant to disappear.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BoundResponse) Reset() {
-	*x = BoundResponse{}
+func (x *IsProtectedResponse) Reset() {
+	*x = IsProtectedResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BoundResponse) String() string {
+func (x *IsProtectedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BoundResponse) ProtoMessage() {}
+func (*IsProtectedResponse) ProtoMessage() {}
 
-func (x *BoundResponse) ProtoReflect() protoreflect.Message {
+func (x *IsProtectedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -808,46 +808,46 @@ func (x *BoundResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BoundResponse.ProtoReflect.Descriptor instead.
-func (*BoundResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsProtectedResponse.ProtoReflect.Descriptor instead.
+func (*IsProtectedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *BoundResponse) GetYes() bool {
+func (x *IsProtectedResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-func (x *BoundResponse) GetFleeting() bool {
+func (x *IsProtectedResponse) GetEphemeral() bool {
 	if x != nil {
-		return x.Fleeting
+		return x.Ephemeral
 	}
 	return false
 }
 
-type MayNameRequest struct {
+type MayAttributeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MayNameRequest) Reset() {
-	*x = MayNameRequest{}
+func (x *MayAttributeRequest) Reset() {
+	*x = MayAttributeRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MayNameRequest) String() string {
+func (x *MayAttributeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MayNameRequest) ProtoMessage() {}
+func (*MayAttributeRequest) ProtoMessage() {}
 
-func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
+func (x *MayAttributeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -859,39 +859,39 @@ func (x *MayNameRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MayNameRequest.ProtoReflect.Descriptor instead.
-func (*MayNameRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayAttributeRequest.ProtoReflect.Descriptor instead.
+func (*MayAttributeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *MayNameRequest) GetUserId() string {
+func (x *MayAttributeRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type MayNameResponse struct {
+type MayAttributeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MayNameResponse) Reset() {
-	*x = MayNameResponse{}
+func (x *MayAttributeResponse) Reset() {
+	*x = MayAttributeResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MayNameResponse) String() string {
+func (x *MayAttributeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MayNameResponse) ProtoMessage() {}
+func (*MayAttributeResponse) ProtoMessage() {}
 
-func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
+func (x *MayAttributeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -903,19 +903,19 @@ func (x *MayNameResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MayNameResponse.ProtoReflect.Descriptor instead.
-func (*MayNameResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayAttributeResponse.ProtoReflect.Descriptor instead.
+func (*MayAttributeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *MayNameResponse) GetYes() bool {
+func (x *MayAttributeResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type ForwardTakenRequest struct {
+type RecordCopiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Of the originals.
 	Copies        []*ForwardedCopy       `protobuf:"bytes,2,rep,name=copies,proto3" json:"copies,omitempty"`     // One for each.
@@ -923,20 +923,20 @@ type ForwardTakenRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ForwardTakenRequest) Reset() {
-	*x = ForwardTakenRequest{}
+func (x *RecordCopiesRequest) Reset() {
+	*x = RecordCopiesRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ForwardTakenRequest) String() string {
+func (x *RecordCopiesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ForwardTakenRequest) ProtoMessage() {}
+func (*RecordCopiesRequest) ProtoMessage() {}
 
-func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
+func (x *RecordCopiesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -948,45 +948,45 @@ func (x *ForwardTakenRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ForwardTakenRequest.ProtoReflect.Descriptor instead.
-func (*ForwardTakenRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordCopiesRequest.ProtoReflect.Descriptor instead.
+func (*RecordCopiesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *ForwardTakenRequest) GetSeqs() []uint64 {
+func (x *RecordCopiesRequest) GetSeqs() []uint64 {
 	if x != nil {
 		return x.Seqs
 	}
 	return nil
 }
 
-func (x *ForwardTakenRequest) GetCopies() []*ForwardedCopy {
+func (x *RecordCopiesRequest) GetCopies() []*ForwardedCopy {
 	if x != nil {
 		return x.Copies
 	}
 	return nil
 }
 
-type ForwardTakenResponse struct {
+type RecordCopiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ForwardTakenResponse) Reset() {
-	*x = ForwardTakenResponse{}
+func (x *RecordCopiesResponse) Reset() {
+	*x = RecordCopiesResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ForwardTakenResponse) String() string {
+func (x *RecordCopiesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ForwardTakenResponse) ProtoMessage() {}
+func (*RecordCopiesResponse) ProtoMessage() {}
 
-func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
+func (x *RecordCopiesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -998,12 +998,12 @@ func (x *ForwardTakenResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ForwardTakenResponse.ProtoReflect.Descriptor instead.
-func (*ForwardTakenResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordCopiesResponse.ProtoReflect.Descriptor instead.
+func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{14}
 }
 
-type TakeBackRequest struct {
+type RevokeCopiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
 	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // The copies stay, without the name of their author.
@@ -1011,20 +1011,20 @@ type TakeBackRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBackRequest) Reset() {
-	*x = TakeBackRequest{}
+func (x *RevokeCopiesRequest) Reset() {
+	*x = RevokeCopiesRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBackRequest) String() string {
+func (x *RevokeCopiesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBackRequest) ProtoMessage() {}
+func (*RevokeCopiesRequest) ProtoMessage() {}
 
-func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
+func (x *RevokeCopiesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1036,45 +1036,45 @@ func (x *TakeBackRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBackRequest.ProtoReflect.Descriptor instead.
-func (*TakeBackRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RevokeCopiesRequest.ProtoReflect.Descriptor instead.
+func (*RevokeCopiesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *TakeBackRequest) GetSeqs() []uint64 {
+func (x *RevokeCopiesRequest) GetSeqs() []uint64 {
 	if x != nil {
 		return x.Seqs
 	}
 	return nil
 }
 
-func (x *TakeBackRequest) GetOnlyName() bool {
+func (x *RevokeCopiesRequest) GetOnlyName() bool {
 	if x != nil {
 		return x.OnlyName
 	}
 	return false
 }
 
-type TakeBackResponse struct {
+type RevokeCopiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBackResponse) Reset() {
-	*x = TakeBackResponse{}
+func (x *RevokeCopiesResponse) Reset() {
+	*x = RevokeCopiesResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBackResponse) String() string {
+func (x *RevokeCopiesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBackResponse) ProtoMessage() {}
+func (*RevokeCopiesResponse) ProtoMessage() {}
 
-func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
+func (x *RevokeCopiesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1086,12 +1086,12 @@ func (x *TakeBackResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBackResponse.ProtoReflect.Descriptor instead.
-func (*TakeBackResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RevokeCopiesResponse.ProtoReflect.Descriptor instead.
+func (*RevokeCopiesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{16}
 }
 
-type TakeBackPageRequest struct {
+type RevokeCopiesPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
@@ -1099,20 +1099,20 @@ type TakeBackPageRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBackPageRequest) Reset() {
-	*x = TakeBackPageRequest{}
+func (x *RevokeCopiesPageRequest) Reset() {
+	*x = RevokeCopiesPageRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBackPageRequest) String() string {
+func (x *RevokeCopiesPageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBackPageRequest) ProtoMessage() {}
+func (*RevokeCopiesPageRequest) ProtoMessage() {}
 
-func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
+func (x *RevokeCopiesPageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1124,45 +1124,45 @@ func (x *TakeBackPageRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBackPageRequest.ProtoReflect.Descriptor instead.
-func (*TakeBackPageRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RevokeCopiesPageRequest.ProtoReflect.Descriptor instead.
+func (*RevokeCopiesPageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *TakeBackPageRequest) GetFrom() uint64 {
+func (x *RevokeCopiesPageRequest) GetFrom() uint64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *TakeBackPageRequest) GetThrough() uint64 {
+func (x *RevokeCopiesPageRequest) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-type TakeBackPageResponse struct {
+type RevokeCopiesPageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TakeBackPageResponse) Reset() {
-	*x = TakeBackPageResponse{}
+func (x *RevokeCopiesPageResponse) Reset() {
+	*x = RevokeCopiesPageResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TakeBackPageResponse) String() string {
+func (x *RevokeCopiesPageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TakeBackPageResponse) ProtoMessage() {}
+func (*RevokeCopiesPageResponse) ProtoMessage() {}
 
-func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
+func (x *RevokeCopiesPageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1174,12 +1174,12 @@ func (x *TakeBackPageResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TakeBackPageResponse.ProtoReflect.Descriptor instead.
-func (*TakeBackPageResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RevokeCopiesPageResponse.ProtoReflect.Descriptor instead.
+func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{18}
 }
 
-type DisownPageRequest struct {
+type EraseCopiesPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The erased author.
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // With user: the last key of the page before.
@@ -1188,20 +1188,20 @@ type DisownPageRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DisownPageRequest) Reset() {
-	*x = DisownPageRequest{}
+func (x *EraseCopiesPageRequest) Reset() {
+	*x = EraseCopiesPageRequest{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DisownPageRequest) String() string {
+func (x *EraseCopiesPageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DisownPageRequest) ProtoMessage() {}
+func (*EraseCopiesPageRequest) ProtoMessage() {}
 
-func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
+func (x *EraseCopiesPageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1213,52 +1213,52 @@ func (x *DisownPageRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DisownPageRequest.ProtoReflect.Descriptor instead.
-func (*DisownPageRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use EraseCopiesPageRequest.ProtoReflect.Descriptor instead.
+func (*EraseCopiesPageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *DisownPageRequest) GetMember() uint32 {
+func (x *EraseCopiesPageRequest) GetMember() uint32 {
 	if x != nil {
 		return x.Member
 	}
 	return 0
 }
 
-func (x *DisownPageRequest) GetSeq() uint64 {
+func (x *EraseCopiesPageRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *DisownPageRequest) GetUser() uint64 {
+func (x *EraseCopiesPageRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-type DisownPageResponse struct {
+type EraseCopiesPageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DisownPageResponse) Reset() {
-	*x = DisownPageResponse{}
+func (x *EraseCopiesPageResponse) Reset() {
+	*x = EraseCopiesPageResponse{}
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DisownPageResponse) String() string {
+func (x *EraseCopiesPageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DisownPageResponse) ProtoMessage() {}
+func (*EraseCopiesPageResponse) ProtoMessage() {}
 
-func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
+func (x *EraseCopiesPageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_messages_messages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1270,8 +1270,8 @@ func (x *DisownPageResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DisownPageResponse.ProtoReflect.Descriptor instead.
-func (*DisownPageResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use EraseCopiesPageResponse.ProtoReflect.Descriptor instead.
+func (*EraseCopiesPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{20}
 }
 
@@ -3049,7 +3049,7 @@ func (x *Location) GetAccuracyM() uint32 {
 	return 0
 }
 
-// A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+// A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.List says
 // whether it goes on. It cannot be forwarded, edited or scheduled.
 type LiveLocation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3214,8 +3214,8 @@ type Forwarded struct {
 	// User id of the author; empty: the original does not show its author, or the author does not
 	// want to be named.
 	By            string `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
-	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`             // Time when the original was sent, in Unix milliseconds.
-	Fleeting      bool   `protobuf:"varint,3,opt,name=fleeting,proto3" json:"fleeting,omitempty"` // The original deletes itself, and the copy goes with it.
+	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`               // Time when the original was sent, in Unix milliseconds.
+	Ephemeral     bool   `protobuf:"varint,3,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // The original deletes itself, and the copy goes with it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3264,9 +3264,9 @@ func (x *Forwarded) GetAt() int64 {
 	return 0
 }
 
-func (x *Forwarded) GetFleeting() bool {
+func (x *Forwarded) GetEphemeral() bool {
 	if x != nil {
-		return x.Fleeting
+		return x.Ephemeral
 	}
 	return false
 }
@@ -3995,45 +3995,45 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x12to_conversation_id\x18\x04 \x01(\x04R\x10toConversationId\x12.\n" +
 	"\x13auto_delete_seconds\x18\x05 \x01(\rR\x11autoDeleteSeconds\"%\n" +
 	"\x0fForwardResponse\x12\x12\n" +
-	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"J\n" +
-	"\vLendRequest\x12'\n" +
+	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\"T\n" +
+	"\x15ReadForForwardRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"E\n" +
-	"\fLendResponse\x125\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"O\n" +
+	"\x16ReadForForwardResponse\x125\n" +
 	"\bmessages\x18\x01 \x03(\v2\x19.kith.v1.ForwardedMessageR\bmessages\"\xdd\x01\n" +
 	"\x10ForwardedMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12*\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x120\n" +
 	"\tforwarded\x18\x04 \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
-	"\tgenerated\x18\x05 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"I\n" +
-	"\fBoundRequest\x12'\n" +
+	"\tgenerated\x18\x05 \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"O\n" +
+	"\x12IsProtectedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
-	"\rBoundResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1a\n" +
-	"\bfleeting\x18\x02 \x01(\bR\bfleeting\")\n" +
-	"\x0eMayNameRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"#\n" +
-	"\x0fMayNameResponse\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"E\n" +
+	"\x13IsProtectedResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1c\n" +
+	"\tephemeral\x18\x02 \x01(\bR\tephemeral\".\n" +
+	"\x13MayAttributeRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"(\n" +
+	"\x14MayAttributeResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"Y\n" +
-	"\x13ForwardTakenRequest\x12\x12\n" +
+	"\x13RecordCopiesRequest\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\x12.\n" +
 	"\x06copies\x18\x02 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies\"\x16\n" +
-	"\x14ForwardTakenResponse\"B\n" +
-	"\x0fTakeBackRequest\x12\x12\n" +
+	"\x14RecordCopiesResponse\"F\n" +
+	"\x13RevokeCopiesRequest\x12\x12\n" +
 	"\x04seqs\x18\x01 \x03(\x04R\x04seqs\x12\x1b\n" +
-	"\tonly_name\x18\x02 \x01(\bR\bonlyName\"\x12\n" +
-	"\x10TakeBackResponse\"C\n" +
-	"\x13TakeBackPageRequest\x12\x12\n" +
+	"\tonly_name\x18\x02 \x01(\bR\bonlyName\"\x16\n" +
+	"\x14RevokeCopiesResponse\"G\n" +
+	"\x17RevokeCopiesPageRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x16\n" +
-	"\x14TakeBackPageResponse\"Q\n" +
-	"\x11DisownPageRequest\x12\x16\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1a\n" +
+	"\x18RevokeCopiesPageResponse\"V\n" +
+	"\x16EraseCopiesPageRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\x04R\x04user\"\x14\n" +
-	"\x12DisownPageResponse\"\x93\x01\n" +
+	"\x04user\x18\x03 \x01(\x04R\x04user\"\x19\n" +
+	"\x17EraseCopiesPageResponse\"\x93\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -4174,11 +4174,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"0\n" +
 	"\x06Custom\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\tR\x04data\"G\n" +
+	"\x04data\x18\x02 \x01(\tR\x04data\"I\n" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1a\n" +
-	"\bfleeting\x18\x03 \x01(\bR\bfleeting\"\xa6\x04\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xa6\x04\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -4195,7 +4195,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
 	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\n" +
-	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xbe\x03\n" +
+	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xc3\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -4203,7 +4203,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06ending\x18\x04 \x01(\x0e2\x19.kith.v1.Generated.EndingR\x06ending\x12\x16\n" +
 	"\x06notice\x18\x05 \x01(\bR\x06notice\x12\x12\n" +
 	"\x04more\x18\x06 \x01(\bR\x04more\x12\x12\n" +
-	"\x04care\x18\a \x01(\bR\x04care\"\xfb\x01\n" +
+	"\x04care\x18\a \x01(\bR\x04care\"\x80\x02\n" +
 	"\x06Ending\x12\x16\n" +
 	"\x12ENDING_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCOMPLETE\x10\x01\x12\v\n" +
@@ -4221,8 +4221,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tWITHDRAWN\x10\n" +
 	"\x12\x0e\n" +
 	"\n" +
-	"NOT_AGREED\x10\v\x12\r\n" +
-	"\tNONE_LEFT\x10\f\x12\b\n" +
+	"NO_CONSENT\x10\v\x12\x12\n" +
+	"\x0eQUOTA_EXCEEDED\x10\f\x12\b\n" +
 	"\x04BUSY\x10\r\x12\v\n" +
 	"\aREFUSED\x10\x0e\x12\v\n" +
 	"\aNO_TEXT\x10\x0f\x12\v\n" +
@@ -4248,21 +4248,21 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xd0\t\n" +
+	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xb6\n" +
+	"\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
 	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
-	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x12S\n" +
-	"\x04Lend\x12\x14.kith.v1.LendRequest\x1a\x15.kith.v1.LendResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\x05Bound\x12\x15.kith.v1.BoundRequest\x1a\x16.kith.v1.BoundResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
-	"\aMayName\x12\x17.kith.v1.MayNameRequest\x1a\x18.kith.v1.MayNameResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
-	"\fForwardTaken\x12\x1c.kith.v1.ForwardTakenRequest\x1a\x1d.kith.v1.ForwardTakenResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12M\n" +
-	"\bTakeBack\x12\x18.kith.v1.TakeBackRequest\x1a\x19.kith.v1.TakeBackResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\fTakeBackPage\x12\x1c.kith.v1.TakeBackPageRequest\x1a\x1d.kith.v1.TakeBackPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
-	"\n" +
-	"DisownPage\x12\x1a.kith.v1.DisownPageRequest\x1a\x1b.kith.v1.DisownPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
+	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x12q\n" +
+	"\x0eReadForForward\x12\x1e.kith.v1.ReadForForwardRequest\x1a\x1f.kith.v1.ReadForForwardResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
+	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\fMayAttribute\x12\x1c.kith.v1.MayAttributeRequest\x1a\x1d.kith.v1.MayAttributeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Y\n" +
+	"\fRecordCopies\x12\x1c.kith.v1.RecordCopiesRequest\x1a\x1d.kith.v1.RecordCopiesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
+	"\fRevokeCopies\x12\x1c.kith.v1.RevokeCopiesRequest\x1a\x1d.kith.v1.RevokeCopiesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12e\n" +
+	"\x10RevokeCopiesPage\x12 .kith.v1.RevokeCopiesPageRequest\x1a!.kith.v1.RevokeCopiesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
+	"\x0fEraseCopiesPage\x12\x1f.kith.v1.EraseCopiesPageRequest\x1a .kith.v1.EraseCopiesPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12T\n" +
 	"\x06Limits\x12\x1d.kith.v1.MessageLimitsRequest\x1a\x1e.kith.v1.MessageLimitsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\aHistory\x12\x17.kith.v1.HistoryRequest\x1a\x18.kith.v1.HistoryResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
@@ -4281,79 +4281,79 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
-	(Readers_Kind)(0),             // 0: kith.v1.Readers.Kind
-	(Generated_Ending)(0),         // 1: kith.v1.Generated.Ending
-	(*SendRequest)(nil),           // 2: kith.v1.SendRequest
-	(*Readers)(nil),               // 3: kith.v1.Readers
-	(*SendResponse)(nil),          // 4: kith.v1.SendResponse
-	(*Reply)(nil),                 // 5: kith.v1.Reply
-	(*ForwardRequest)(nil),        // 6: kith.v1.ForwardRequest
-	(*ForwardResponse)(nil),       // 7: kith.v1.ForwardResponse
-	(*LendRequest)(nil),           // 8: kith.v1.LendRequest
-	(*LendResponse)(nil),          // 9: kith.v1.LendResponse
-	(*ForwardedMessage)(nil),      // 10: kith.v1.ForwardedMessage
-	(*BoundRequest)(nil),          // 11: kith.v1.BoundRequest
-	(*BoundResponse)(nil),         // 12: kith.v1.BoundResponse
-	(*MayNameRequest)(nil),        // 13: kith.v1.MayNameRequest
-	(*MayNameResponse)(nil),       // 14: kith.v1.MayNameResponse
-	(*ForwardTakenRequest)(nil),   // 15: kith.v1.ForwardTakenRequest
-	(*ForwardTakenResponse)(nil),  // 16: kith.v1.ForwardTakenResponse
-	(*TakeBackRequest)(nil),       // 17: kith.v1.TakeBackRequest
-	(*TakeBackResponse)(nil),      // 18: kith.v1.TakeBackResponse
-	(*TakeBackPageRequest)(nil),   // 19: kith.v1.TakeBackPageRequest
-	(*TakeBackPageResponse)(nil),  // 20: kith.v1.TakeBackPageResponse
-	(*DisownPageRequest)(nil),     // 21: kith.v1.DisownPageRequest
-	(*DisownPageResponse)(nil),    // 22: kith.v1.DisownPageResponse
-	(*EditRequest)(nil),           // 23: kith.v1.EditRequest
-	(*EditResponse)(nil),          // 24: kith.v1.EditResponse
-	(*RevokeRequest)(nil),         // 25: kith.v1.RevokeRequest
-	(*RevokeResponse)(nil),        // 26: kith.v1.RevokeResponse
-	(*MessageLimitsRequest)(nil),  // 27: kith.v1.MessageLimitsRequest
-	(*MessageLimitsResponse)(nil), // 28: kith.v1.MessageLimitsResponse
-	(*DeleteRequest)(nil),         // 29: kith.v1.DeleteRequest
-	(*DeleteResponse)(nil),        // 30: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),        // 31: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 32: kith.v1.HistoryResponse
-	(*Content)(nil),               // 33: kith.v1.Content
-	(*Text)(nil),                  // 34: kith.v1.Text
-	(*TextEntity)(nil),            // 35: kith.v1.TextEntity
-	(*Media)(nil),                 // 36: kith.v1.Media
-	(*Image)(nil),                 // 37: kith.v1.Image
-	(*Voice)(nil),                 // 38: kith.v1.Voice
-	(*Video)(nil),                 // 39: kith.v1.Video
-	(*Album)(nil),                 // 40: kith.v1.Album
-	(*Post)(nil),                  // 41: kith.v1.Post
-	(*SharedPost)(nil),            // 42: kith.v1.SharedPost
-	(*File)(nil),                  // 43: kith.v1.File
-	(*Sticker)(nil),               // 44: kith.v1.Sticker
-	(*Link)(nil),                  // 45: kith.v1.Link
-	(*Location)(nil),              // 46: kith.v1.Location
-	(*LiveLocation)(nil),          // 47: kith.v1.LiveLocation
-	(*Contact)(nil),               // 48: kith.v1.Contact
-	(*Custom)(nil),                // 49: kith.v1.Custom
-	(*Forwarded)(nil),             // 50: kith.v1.Forwarded
-	(*MessageSent)(nil),           // 51: kith.v1.MessageSent
-	(*Generated)(nil),             // 52: kith.v1.Generated
-	(*ForwardedCopies)(nil),       // 53: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),         // 54: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),         // 55: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),       // 56: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),         // 57: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),        // 58: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),       // 59: kith.v1.MessagesExpired
-	(*Album_Item)(nil),            // 60: kith.v1.Album.Item
-	(*Event)(nil),                 // 61: kith.v1.Event
+	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
+	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
+	(*SendRequest)(nil),              // 2: kith.v1.SendRequest
+	(*Readers)(nil),                  // 3: kith.v1.Readers
+	(*SendResponse)(nil),             // 4: kith.v1.SendResponse
+	(*Reply)(nil),                    // 5: kith.v1.Reply
+	(*ForwardRequest)(nil),           // 6: kith.v1.ForwardRequest
+	(*ForwardResponse)(nil),          // 7: kith.v1.ForwardResponse
+	(*ReadForForwardRequest)(nil),    // 8: kith.v1.ReadForForwardRequest
+	(*ReadForForwardResponse)(nil),   // 9: kith.v1.ReadForForwardResponse
+	(*ForwardedMessage)(nil),         // 10: kith.v1.ForwardedMessage
+	(*IsProtectedRequest)(nil),       // 11: kith.v1.IsProtectedRequest
+	(*IsProtectedResponse)(nil),      // 12: kith.v1.IsProtectedResponse
+	(*MayAttributeRequest)(nil),      // 13: kith.v1.MayAttributeRequest
+	(*MayAttributeResponse)(nil),     // 14: kith.v1.MayAttributeResponse
+	(*RecordCopiesRequest)(nil),      // 15: kith.v1.RecordCopiesRequest
+	(*RecordCopiesResponse)(nil),     // 16: kith.v1.RecordCopiesResponse
+	(*RevokeCopiesRequest)(nil),      // 17: kith.v1.RevokeCopiesRequest
+	(*RevokeCopiesResponse)(nil),     // 18: kith.v1.RevokeCopiesResponse
+	(*RevokeCopiesPageRequest)(nil),  // 19: kith.v1.RevokeCopiesPageRequest
+	(*RevokeCopiesPageResponse)(nil), // 20: kith.v1.RevokeCopiesPageResponse
+	(*EraseCopiesPageRequest)(nil),   // 21: kith.v1.EraseCopiesPageRequest
+	(*EraseCopiesPageResponse)(nil),  // 22: kith.v1.EraseCopiesPageResponse
+	(*EditRequest)(nil),              // 23: kith.v1.EditRequest
+	(*EditResponse)(nil),             // 24: kith.v1.EditResponse
+	(*RevokeRequest)(nil),            // 25: kith.v1.RevokeRequest
+	(*RevokeResponse)(nil),           // 26: kith.v1.RevokeResponse
+	(*MessageLimitsRequest)(nil),     // 27: kith.v1.MessageLimitsRequest
+	(*MessageLimitsResponse)(nil),    // 28: kith.v1.MessageLimitsResponse
+	(*DeleteRequest)(nil),            // 29: kith.v1.DeleteRequest
+	(*DeleteResponse)(nil),           // 30: kith.v1.DeleteResponse
+	(*HistoryRequest)(nil),           // 31: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),          // 32: kith.v1.HistoryResponse
+	(*Content)(nil),                  // 33: kith.v1.Content
+	(*Text)(nil),                     // 34: kith.v1.Text
+	(*TextEntity)(nil),               // 35: kith.v1.TextEntity
+	(*Media)(nil),                    // 36: kith.v1.Media
+	(*Image)(nil),                    // 37: kith.v1.Image
+	(*Voice)(nil),                    // 38: kith.v1.Voice
+	(*Video)(nil),                    // 39: kith.v1.Video
+	(*Album)(nil),                    // 40: kith.v1.Album
+	(*Post)(nil),                     // 41: kith.v1.Post
+	(*SharedPost)(nil),               // 42: kith.v1.SharedPost
+	(*File)(nil),                     // 43: kith.v1.File
+	(*Sticker)(nil),                  // 44: kith.v1.Sticker
+	(*Link)(nil),                     // 45: kith.v1.Link
+	(*Location)(nil),                 // 46: kith.v1.Location
+	(*LiveLocation)(nil),             // 47: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 48: kith.v1.Contact
+	(*Custom)(nil),                   // 49: kith.v1.Custom
+	(*Forwarded)(nil),                // 50: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 51: kith.v1.MessageSent
+	(*Generated)(nil),                // 52: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 53: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 54: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 55: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 56: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 57: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 58: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 59: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 60: kith.v1.Album.Item
+	(*Event)(nil),                    // 61: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	33, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	5,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
-	10, // 4: kith.v1.LendResponse.messages:type_name -> kith.v1.ForwardedMessage
+	10, // 4: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
 	33, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
 	50, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
 	52, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	54, // 8: kith.v1.ForwardTakenRequest.copies:type_name -> kith.v1.ForwardedCopy
+	54, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
 	33, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
 	61, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
 	34, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
@@ -4396,13 +4396,13 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	25, // 48: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
 	29, // 49: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
 	6,  // 50: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	8,  // 51: kith.v1.Messages.Lend:input_type -> kith.v1.LendRequest
-	11, // 52: kith.v1.Messages.Bound:input_type -> kith.v1.BoundRequest
-	13, // 53: kith.v1.Messages.MayName:input_type -> kith.v1.MayNameRequest
-	15, // 54: kith.v1.Messages.ForwardTaken:input_type -> kith.v1.ForwardTakenRequest
-	17, // 55: kith.v1.Messages.TakeBack:input_type -> kith.v1.TakeBackRequest
-	19, // 56: kith.v1.Messages.TakeBackPage:input_type -> kith.v1.TakeBackPageRequest
-	21, // 57: kith.v1.Messages.DisownPage:input_type -> kith.v1.DisownPageRequest
+	8,  // 51: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	11, // 52: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	13, // 53: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	15, // 54: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	17, // 55: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	19, // 56: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	21, // 57: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
 	27, // 58: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
 	31, // 59: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
 	4,  // 60: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
@@ -4410,13 +4410,13 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	26, // 62: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
 	30, // 63: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
 	7,  // 64: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	9,  // 65: kith.v1.Messages.Lend:output_type -> kith.v1.LendResponse
-	12, // 66: kith.v1.Messages.Bound:output_type -> kith.v1.BoundResponse
-	14, // 67: kith.v1.Messages.MayName:output_type -> kith.v1.MayNameResponse
-	16, // 68: kith.v1.Messages.ForwardTaken:output_type -> kith.v1.ForwardTakenResponse
-	18, // 69: kith.v1.Messages.TakeBack:output_type -> kith.v1.TakeBackResponse
-	20, // 70: kith.v1.Messages.TakeBackPage:output_type -> kith.v1.TakeBackPageResponse
-	22, // 71: kith.v1.Messages.DisownPage:output_type -> kith.v1.DisownPageResponse
+	9,  // 65: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	12, // 66: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	14, // 67: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	16, // 68: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	18, // 69: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	20, // 70: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	22, // 71: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
 	28, // 72: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
 	32, // 73: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
 	60, // [60:74] is the sub-list for method output_type

@@ -148,11 +148,11 @@ func (m *ForwardResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *LendRequest) CloneVT() *LendRequest {
+func (m *ReadForForwardRequest) CloneVT() *ReadForForwardRequest {
 	if m == nil {
-		return (*LendRequest)(nil)
+		return (*ReadForForwardRequest)(nil)
 	}
-	r := new(LendRequest)
+	r := new(ReadForForwardRequest)
 	r.ConversationId = m.ConversationId
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
@@ -166,15 +166,15 @@ func (m *LendRequest) CloneVT() *LendRequest {
 	return r
 }
 
-func (m *LendRequest) CloneMessageVT() proto.Message {
+func (m *ReadForForwardRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *LendResponse) CloneVT() *LendResponse {
+func (m *ReadForForwardResponse) CloneVT() *ReadForForwardResponse {
 	if m == nil {
-		return (*LendResponse)(nil)
+		return (*ReadForForwardResponse)(nil)
 	}
-	r := new(LendResponse)
+	r := new(ReadForForwardResponse)
 	if rhs := m.Messages; rhs != nil {
 		tmpContainer := make([]*ForwardedMessage, len(rhs))
 		for k, v := range rhs {
@@ -189,7 +189,7 @@ func (m *LendResponse) CloneVT() *LendResponse {
 	return r
 }
 
-func (m *LendResponse) CloneMessageVT() proto.Message {
+func (m *ReadForForwardResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -214,11 +214,11 @@ func (m *ForwardedMessage) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *BoundRequest) CloneVT() *BoundRequest {
+func (m *IsProtectedRequest) CloneVT() *IsProtectedRequest {
 	if m == nil {
-		return (*BoundRequest)(nil)
+		return (*IsProtectedRequest)(nil)
 	}
-	r := new(BoundRequest)
+	r := new(IsProtectedRequest)
 	r.ConversationId = m.ConversationId
 	r.Seq = m.Seq
 	if len(m.unknownFields) > 0 {
@@ -228,17 +228,17 @@ func (m *BoundRequest) CloneVT() *BoundRequest {
 	return r
 }
 
-func (m *BoundRequest) CloneMessageVT() proto.Message {
+func (m *IsProtectedRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *BoundResponse) CloneVT() *BoundResponse {
+func (m *IsProtectedResponse) CloneVT() *IsProtectedResponse {
 	if m == nil {
-		return (*BoundResponse)(nil)
+		return (*IsProtectedResponse)(nil)
 	}
-	r := new(BoundResponse)
+	r := new(IsProtectedResponse)
 	r.Yes = m.Yes
-	r.Fleeting = m.Fleeting
+	r.Ephemeral = m.Ephemeral
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -246,15 +246,15 @@ func (m *BoundResponse) CloneVT() *BoundResponse {
 	return r
 }
 
-func (m *BoundResponse) CloneMessageVT() proto.Message {
+func (m *IsProtectedResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *MayNameRequest) CloneVT() *MayNameRequest {
+func (m *MayAttributeRequest) CloneVT() *MayAttributeRequest {
 	if m == nil {
-		return (*MayNameRequest)(nil)
+		return (*MayAttributeRequest)(nil)
 	}
-	r := new(MayNameRequest)
+	r := new(MayAttributeRequest)
 	r.UserId = m.UserId
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -263,15 +263,15 @@ func (m *MayNameRequest) CloneVT() *MayNameRequest {
 	return r
 }
 
-func (m *MayNameRequest) CloneMessageVT() proto.Message {
+func (m *MayAttributeRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *MayNameResponse) CloneVT() *MayNameResponse {
+func (m *MayAttributeResponse) CloneVT() *MayAttributeResponse {
 	if m == nil {
-		return (*MayNameResponse)(nil)
+		return (*MayAttributeResponse)(nil)
 	}
-	r := new(MayNameResponse)
+	r := new(MayAttributeResponse)
 	r.Yes = m.Yes
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -280,15 +280,15 @@ func (m *MayNameResponse) CloneVT() *MayNameResponse {
 	return r
 }
 
-func (m *MayNameResponse) CloneMessageVT() proto.Message {
+func (m *MayAttributeResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *ForwardTakenRequest) CloneVT() *ForwardTakenRequest {
+func (m *RecordCopiesRequest) CloneVT() *RecordCopiesRequest {
 	if m == nil {
-		return (*ForwardTakenRequest)(nil)
+		return (*RecordCopiesRequest)(nil)
 	}
-	r := new(ForwardTakenRequest)
+	r := new(RecordCopiesRequest)
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -308,15 +308,15 @@ func (m *ForwardTakenRequest) CloneVT() *ForwardTakenRequest {
 	return r
 }
 
-func (m *ForwardTakenRequest) CloneMessageVT() proto.Message {
+func (m *RecordCopiesRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *ForwardTakenResponse) CloneVT() *ForwardTakenResponse {
+func (m *RecordCopiesResponse) CloneVT() *RecordCopiesResponse {
 	if m == nil {
-		return (*ForwardTakenResponse)(nil)
+		return (*RecordCopiesResponse)(nil)
 	}
-	r := new(ForwardTakenResponse)
+	r := new(RecordCopiesResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -324,15 +324,15 @@ func (m *ForwardTakenResponse) CloneVT() *ForwardTakenResponse {
 	return r
 }
 
-func (m *ForwardTakenResponse) CloneMessageVT() proto.Message {
+func (m *RecordCopiesResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *TakeBackRequest) CloneVT() *TakeBackRequest {
+func (m *RevokeCopiesRequest) CloneVT() *RevokeCopiesRequest {
 	if m == nil {
-		return (*TakeBackRequest)(nil)
+		return (*RevokeCopiesRequest)(nil)
 	}
-	r := new(TakeBackRequest)
+	r := new(RevokeCopiesRequest)
 	r.OnlyName = m.OnlyName
 	if rhs := m.Seqs; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
@@ -346,15 +346,15 @@ func (m *TakeBackRequest) CloneVT() *TakeBackRequest {
 	return r
 }
 
-func (m *TakeBackRequest) CloneMessageVT() proto.Message {
+func (m *RevokeCopiesRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *TakeBackResponse) CloneVT() *TakeBackResponse {
+func (m *RevokeCopiesResponse) CloneVT() *RevokeCopiesResponse {
 	if m == nil {
-		return (*TakeBackResponse)(nil)
+		return (*RevokeCopiesResponse)(nil)
 	}
-	r := new(TakeBackResponse)
+	r := new(RevokeCopiesResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -362,15 +362,15 @@ func (m *TakeBackResponse) CloneVT() *TakeBackResponse {
 	return r
 }
 
-func (m *TakeBackResponse) CloneMessageVT() proto.Message {
+func (m *RevokeCopiesResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *TakeBackPageRequest) CloneVT() *TakeBackPageRequest {
+func (m *RevokeCopiesPageRequest) CloneVT() *RevokeCopiesPageRequest {
 	if m == nil {
-		return (*TakeBackPageRequest)(nil)
+		return (*RevokeCopiesPageRequest)(nil)
 	}
-	r := new(TakeBackPageRequest)
+	r := new(RevokeCopiesPageRequest)
 	r.From = m.From
 	r.Through = m.Through
 	if len(m.unknownFields) > 0 {
@@ -380,15 +380,15 @@ func (m *TakeBackPageRequest) CloneVT() *TakeBackPageRequest {
 	return r
 }
 
-func (m *TakeBackPageRequest) CloneMessageVT() proto.Message {
+func (m *RevokeCopiesPageRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *TakeBackPageResponse) CloneVT() *TakeBackPageResponse {
+func (m *RevokeCopiesPageResponse) CloneVT() *RevokeCopiesPageResponse {
 	if m == nil {
-		return (*TakeBackPageResponse)(nil)
+		return (*RevokeCopiesPageResponse)(nil)
 	}
-	r := new(TakeBackPageResponse)
+	r := new(RevokeCopiesPageResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -396,15 +396,15 @@ func (m *TakeBackPageResponse) CloneVT() *TakeBackPageResponse {
 	return r
 }
 
-func (m *TakeBackPageResponse) CloneMessageVT() proto.Message {
+func (m *RevokeCopiesPageResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DisownPageRequest) CloneVT() *DisownPageRequest {
+func (m *EraseCopiesPageRequest) CloneVT() *EraseCopiesPageRequest {
 	if m == nil {
-		return (*DisownPageRequest)(nil)
+		return (*EraseCopiesPageRequest)(nil)
 	}
-	r := new(DisownPageRequest)
+	r := new(EraseCopiesPageRequest)
 	r.Member = m.Member
 	r.Seq = m.Seq
 	r.User = m.User
@@ -415,15 +415,15 @@ func (m *DisownPageRequest) CloneVT() *DisownPageRequest {
 	return r
 }
 
-func (m *DisownPageRequest) CloneMessageVT() proto.Message {
+func (m *EraseCopiesPageRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *DisownPageResponse) CloneVT() *DisownPageResponse {
+func (m *EraseCopiesPageResponse) CloneVT() *EraseCopiesPageResponse {
 	if m == nil {
-		return (*DisownPageResponse)(nil)
+		return (*EraseCopiesPageResponse)(nil)
 	}
-	r := new(DisownPageResponse)
+	r := new(EraseCopiesPageResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -431,7 +431,7 @@ func (m *DisownPageResponse) CloneVT() *DisownPageResponse {
 	return r
 }
 
-func (m *DisownPageResponse) CloneMessageVT() proto.Message {
+func (m *EraseCopiesPageResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -1192,7 +1192,7 @@ func (m *Forwarded) CloneVT() *Forwarded {
 	r := new(Forwarded)
 	r.By = m.By
 	r.At = m.At
-	r.Fleeting = m.Fleeting
+	r.Ephemeral = m.Ephemeral
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1732,7 +1732,7 @@ func (m *ForwardResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *LendRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *ReadForForwardRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1745,12 +1745,12 @@ func (m *LendRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *LendRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ReadForForwardRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *LendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ReadForForwardRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1790,7 +1790,7 @@ func (m *LendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *LendResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *ReadForForwardResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1803,12 +1803,12 @@ func (m *LendResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *LendResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ReadForForwardResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *LendResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ReadForForwardResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1908,7 +1908,7 @@ func (m *ForwardedMessage) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *BoundRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *IsProtectedRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1921,12 +1921,12 @@ func (m *BoundRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *BoundRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *IsProtectedRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *BoundRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *IsProtectedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1951,7 +1951,7 @@ func (m *BoundRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *BoundResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *IsProtectedResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1964,12 +1964,12 @@ func (m *BoundResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *BoundResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *IsProtectedResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *BoundResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *IsProtectedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1981,9 +1981,9 @@ func (m *BoundResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Fleeting {
+	if m.Ephemeral {
 		i--
-		if m.Fleeting {
+		if m.Ephemeral {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -2004,7 +2004,7 @@ func (m *BoundResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *MayNameRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *MayAttributeRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2017,12 +2017,12 @@ func (m *MayNameRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *MayNameRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *MayAttributeRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *MayNameRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *MayAttributeRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2044,7 +2044,7 @@ func (m *MayNameRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *MayNameResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *MayAttributeResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2057,12 +2057,12 @@ func (m *MayNameResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *MayNameResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *MayAttributeResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *MayNameResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *MayAttributeResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2087,7 +2087,7 @@ func (m *MayNameResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ForwardTakenRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *RecordCopiesRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2100,12 +2100,12 @@ func (m *ForwardTakenRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ForwardTakenRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RecordCopiesRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ForwardTakenRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RecordCopiesRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2152,7 +2152,7 @@ func (m *ForwardTakenRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ForwardTakenResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *RecordCopiesResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2165,12 +2165,12 @@ func (m *ForwardTakenResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ForwardTakenResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RecordCopiesResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ForwardTakenResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RecordCopiesResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2185,7 +2185,7 @@ func (m *ForwardTakenResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	return len(dAtA) - i, nil
 }
 
-func (m *TakeBackRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *RevokeCopiesRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2198,12 +2198,12 @@ func (m *TakeBackRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *TakeBackRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *TakeBackRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2248,7 +2248,7 @@ func (m *TakeBackRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *TakeBackResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *RevokeCopiesResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2261,12 +2261,12 @@ func (m *TakeBackResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *TakeBackResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *TakeBackResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2281,7 +2281,7 @@ func (m *TakeBackResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *TakeBackPageRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *RevokeCopiesPageRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2294,12 +2294,12 @@ func (m *TakeBackPageRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *TakeBackPageRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesPageRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *TakeBackPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2324,7 +2324,7 @@ func (m *TakeBackPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *TakeBackPageResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *RevokeCopiesPageResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2337,12 +2337,12 @@ func (m *TakeBackPageResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *TakeBackPageResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesPageResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *TakeBackPageResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *RevokeCopiesPageResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2357,7 +2357,7 @@ func (m *TakeBackPageResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	return len(dAtA) - i, nil
 }
 
-func (m *DisownPageRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *EraseCopiesPageRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2370,12 +2370,12 @@ func (m *DisownPageRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DisownPageRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *EraseCopiesPageRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DisownPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *EraseCopiesPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2405,7 +2405,7 @@ func (m *DisownPageRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *DisownPageResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *EraseCopiesPageResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -2418,12 +2418,12 @@ func (m *DisownPageResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *DisownPageResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *EraseCopiesPageResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *DisownPageResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *EraseCopiesPageResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -4394,9 +4394,9 @@ func (m *Forwarded) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Fleeting {
+	if m.Ephemeral {
 		i--
-		if m.Fleeting {
+		if m.Ephemeral {
 			dAtA[i] = 1
 		} else {
 			dAtA[i] = 0
@@ -5074,7 +5074,7 @@ func (m *ForwardResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *LendRequest) SizeVT() (n int) {
+func (m *ReadForForwardRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5094,7 +5094,7 @@ func (m *LendRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *LendResponse) SizeVT() (n int) {
+func (m *ReadForForwardResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5138,7 +5138,7 @@ func (m *ForwardedMessage) SizeVT() (n int) {
 	return n
 }
 
-func (m *BoundRequest) SizeVT() (n int) {
+func (m *IsProtectedRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5154,7 +5154,7 @@ func (m *BoundRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *BoundResponse) SizeVT() (n int) {
+func (m *IsProtectedResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5163,14 +5163,14 @@ func (m *BoundResponse) SizeVT() (n int) {
 	if m.Yes {
 		n += 2
 	}
-	if m.Fleeting {
+	if m.Ephemeral {
 		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
 }
 
-func (m *MayNameRequest) SizeVT() (n int) {
+func (m *MayAttributeRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5184,7 +5184,7 @@ func (m *MayNameRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *MayNameResponse) SizeVT() (n int) {
+func (m *MayAttributeResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5197,7 +5197,7 @@ func (m *MayNameResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *ForwardTakenRequest) SizeVT() (n int) {
+func (m *RecordCopiesRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5220,7 +5220,7 @@ func (m *ForwardTakenRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *ForwardTakenResponse) SizeVT() (n int) {
+func (m *RecordCopiesResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5230,7 +5230,7 @@ func (m *ForwardTakenResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *TakeBackRequest) SizeVT() (n int) {
+func (m *RevokeCopiesRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5250,7 +5250,7 @@ func (m *TakeBackRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *TakeBackResponse) SizeVT() (n int) {
+func (m *RevokeCopiesResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5260,7 +5260,7 @@ func (m *TakeBackResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *TakeBackPageRequest) SizeVT() (n int) {
+func (m *RevokeCopiesPageRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5276,7 +5276,7 @@ func (m *TakeBackPageRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *TakeBackPageResponse) SizeVT() (n int) {
+func (m *RevokeCopiesPageResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5286,7 +5286,7 @@ func (m *TakeBackPageResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *DisownPageRequest) SizeVT() (n int) {
+func (m *EraseCopiesPageRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -5305,7 +5305,7 @@ func (m *DisownPageRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *DisownPageResponse) SizeVT() (n int) {
+func (m *EraseCopiesPageResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -6161,7 +6161,7 @@ func (m *Forwarded) SizeVT() (n int) {
 	if m.At != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.At))
 	}
-	if m.Fleeting {
+	if m.Ephemeral {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -7237,7 +7237,7 @@ func (m *ForwardResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *LendRequest) UnmarshalVT(dAtA []byte) error {
+func (m *ReadForForwardRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7260,10 +7260,10 @@ func (m *LendRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: LendRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: ReadForForwardRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: LendRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ReadForForwardRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7383,7 +7383,7 @@ func (m *LendRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *LendResponse) UnmarshalVT(dAtA []byte) error {
+func (m *ReadForForwardResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7406,10 +7406,10 @@ func (m *LendResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: LendResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: ReadForForwardResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: LendResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ReadForForwardResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7665,7 +7665,7 @@ func (m *ForwardedMessage) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *BoundRequest) UnmarshalVT(dAtA []byte) error {
+func (m *IsProtectedRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7688,10 +7688,10 @@ func (m *BoundRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: BoundRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: IsProtectedRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: BoundRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: IsProtectedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7754,7 +7754,7 @@ func (m *BoundRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
+func (m *IsProtectedResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7777,10 +7777,10 @@ func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: BoundResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: IsProtectedResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: BoundResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: IsProtectedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7805,7 +7805,7 @@ func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
 			m.Yes = bool(v != 0)
 		case 2:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Fleeting", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Ephemeral", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -7822,7 +7822,7 @@ func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Fleeting = bool(v != 0)
+			m.Ephemeral = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -7845,7 +7845,7 @@ func (m *BoundResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *MayNameRequest) UnmarshalVT(dAtA []byte) error {
+func (m *MayAttributeRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7868,10 +7868,10 @@ func (m *MayNameRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: MayNameRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: MayAttributeRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: MayNameRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: MayAttributeRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7928,7 +7928,7 @@ func (m *MayNameRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *MayNameResponse) UnmarshalVT(dAtA []byte) error {
+func (m *MayAttributeResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -7951,10 +7951,10 @@ func (m *MayNameResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: MayNameResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: MayAttributeResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: MayNameResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: MayAttributeResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -7999,7 +7999,7 @@ func (m *MayNameResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ForwardTakenRequest) UnmarshalVT(dAtA []byte) error {
+func (m *RecordCopiesRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8022,10 +8022,10 @@ func (m *ForwardTakenRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ForwardTakenRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: RecordCopiesRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ForwardTakenRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RecordCopiesRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -8160,7 +8160,7 @@ func (m *ForwardTakenRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ForwardTakenResponse) UnmarshalVT(dAtA []byte) error {
+func (m *RecordCopiesResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8183,10 +8183,10 @@ func (m *ForwardTakenResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ForwardTakenResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: RecordCopiesResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ForwardTakenResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RecordCopiesResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -8211,7 +8211,7 @@ func (m *ForwardTakenResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *TakeBackRequest) UnmarshalVT(dAtA []byte) error {
+func (m *RevokeCopiesRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8234,10 +8234,10 @@ func (m *TakeBackRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: TakeBackRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: RevokeCopiesRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: TakeBackRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RevokeCopiesRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -8358,7 +8358,7 @@ func (m *TakeBackRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *TakeBackResponse) UnmarshalVT(dAtA []byte) error {
+func (m *RevokeCopiesResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8381,10 +8381,10 @@ func (m *TakeBackResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: TakeBackResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: RevokeCopiesResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: TakeBackResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RevokeCopiesResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -8409,7 +8409,7 @@ func (m *TakeBackResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *TakeBackPageRequest) UnmarshalVT(dAtA []byte) error {
+func (m *RevokeCopiesPageRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8432,10 +8432,10 @@ func (m *TakeBackPageRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: TakeBackPageRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: RevokeCopiesPageRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: TakeBackPageRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RevokeCopiesPageRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -8498,7 +8498,7 @@ func (m *TakeBackPageRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *TakeBackPageResponse) UnmarshalVT(dAtA []byte) error {
+func (m *RevokeCopiesPageResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8521,10 +8521,10 @@ func (m *TakeBackPageResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: TakeBackPageResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: RevokeCopiesPageResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: TakeBackPageResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: RevokeCopiesPageResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -8549,7 +8549,7 @@ func (m *TakeBackPageResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DisownPageRequest) UnmarshalVT(dAtA []byte) error {
+func (m *EraseCopiesPageRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8572,10 +8572,10 @@ func (m *DisownPageRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DisownPageRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: EraseCopiesPageRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DisownPageRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: EraseCopiesPageRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -8657,7 +8657,7 @@ func (m *DisownPageRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *DisownPageResponse) UnmarshalVT(dAtA []byte) error {
+func (m *EraseCopiesPageResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -8680,10 +8680,10 @@ func (m *DisownPageResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: DisownPageResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: EraseCopiesPageResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: DisownPageResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: EraseCopiesPageResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -13048,7 +13048,7 @@ func (m *Forwarded) UnmarshalVT(dAtA []byte) error {
 			}
 		case 3:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Fleeting", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Ephemeral", wireType)
 			}
 			var v int
 			for shift := uint(0); ; shift += 7 {
@@ -13065,7 +13065,7 @@ func (m *Forwarded) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-			m.Fleeting = bool(v != 0)
+			m.Ephemeral = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

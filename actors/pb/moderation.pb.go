@@ -2096,10 +2096,10 @@ func (*RevokeInviteLinkResponse) Descriptor() ([]byte, []int) {
 type AdminLogRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                  // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                                   // The profile's page size is the default and the maximum.
-	Whats          []AdminAct_What        `protobuf:"varint,4,rep,packed,name=whats,proto3,enum=kith.v1.AdminAct_What" json:"whats,omitempty"` // Only these; empty: all.
-	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                    // Only what was done by this person or to them.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                       // From the previous page; empty: the first.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                                        // The profile's page size is the default and the maximum.
+	Kinds          []AdminLogEntry_What   `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=kith.v1.AdminLogEntry_What" json:"kinds,omitempty"` // Only these; empty: all.
+	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                         // Only what was done by this person or to them.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2155,9 +2155,9 @@ func (x *AdminLogRequest) GetLimit() uint32 {
 	return 0
 }
 
-func (x *AdminLogRequest) GetWhats() []AdminAct_What {
+func (x *AdminLogRequest) GetKinds() []AdminLogEntry_What {
 	if x != nil {
-		return x.Whats
+		return x.Kinds
 	}
 	return nil
 }
@@ -2171,7 +2171,7 @@ func (x *AdminLogRequest) GetUserId() string {
 
 type AdminLogResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Acts          []*AdminAct            `protobuf:"bytes,1,rep,name=acts,proto3" json:"acts,omitempty"`     // The latest first. With a filter, a page that is not the last can be empty.
+	Acts          []*AdminLogEntry       `protobuf:"bytes,1,rep,name=acts,proto3" json:"acts,omitempty"`     // The latest first. With a filter, a page that is not the last can be empty.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2207,7 +2207,7 @@ func (*AdminLogResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{40}
 }
 
-func (x *AdminLogResponse) GetActs() []*AdminAct {
+func (x *AdminLogResponse) GetActs() []*AdminLogEntry {
 	if x != nil {
 		return x.Acts
 	}
@@ -2860,15 +2860,15 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\alink_id\x18\x03 \x01(\rR\x06linkId\"\x1a\n" +
-	"\x18RevokeInviteLinkResponse\"\xaf\x01\n" +
+	"\x18RevokeInviteLinkResponse\"\xb4\x01\n" +
 	"\x0fAdminLogRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\x12,\n" +
-	"\x05whats\x18\x04 \x03(\x0e2\x16.kith.v1.AdminAct.WhatR\x05whats\x12\x17\n" +
-	"\auser_id\x18\x05 \x01(\tR\x06userId\"Q\n" +
-	"\x10AdminLogResponse\x12%\n" +
-	"\x04acts\x18\x01 \x03(\v2\x11.kith.v1.AdminActR\x04acts\x12\x16\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x121\n" +
+	"\x05kinds\x18\x04 \x03(\x0e2\x1b.kith.v1.AdminLogEntry.WhatR\x05kinds\x12\x17\n" +
+	"\auser_id\x18\x05 \x01(\tR\x06userId\"V\n" +
+	"\x10AdminLogResponse\x12*\n" +
+	"\x04acts\x18\x01 \x03(\v2\x16.kith.v1.AdminLogEntryR\x04acts\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x16\n" +
 	"\x14PurgeAdminLogRequest\"\x17\n" +
 	"\x15PurgeAdminLogResponse\"!\n" +
@@ -2966,8 +2966,8 @@ var file_actors_feature_groups_moderation_proto_goTypes = []any{
 	(*OwnJoinRequest)(nil),              // 49: kith.v1.OwnJoinRequest
 	(*InviteLink)(nil),                  // 50: kith.v1.InviteLink
 	(Right_Kind)(0),                     // 51: kith.v1.Right.Kind
-	(AdminAct_What)(0),                  // 52: kith.v1.AdminAct.What
-	(*AdminAct)(nil),                    // 53: kith.v1.AdminAct
+	(AdminLogEntry_What)(0),             // 52: kith.v1.AdminLogEntry.What
+	(*AdminLogEntry)(nil),               // 53: kith.v1.AdminLogEntry
 }
 var file_actors_feature_groups_moderation_proto_depIdxs = []int32{
 	51, // 0: kith.v1.CreateCustomRoleRequest.allows:type_name -> kith.v1.Right.Kind
@@ -2979,8 +2979,8 @@ var file_actors_feature_groups_moderation_proto_depIdxs = []int32{
 	23, // 6: kith.v1.ListJoinRequestsResponse.requests:type_name -> kith.v1.JoinRequestItem
 	36, // 7: kith.v1.CreateInviteLinkResponse.link:type_name -> kith.v1.InviteLinkItem
 	36, // 8: kith.v1.ListInviteLinksResponse.links:type_name -> kith.v1.InviteLinkItem
-	52, // 9: kith.v1.AdminLogRequest.whats:type_name -> kith.v1.AdminAct.What
-	53, // 10: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminAct
+	52, // 9: kith.v1.AdminLogRequest.kinds:type_name -> kith.v1.AdminLogEntry.What
+	53, // 10: kith.v1.AdminLogResponse.acts:type_name -> kith.v1.AdminLogEntry
 	14, // 11: kith.v1.MemberAttributes.attributes:type_name -> kith.v1.MemberAttribute
 	12, // [12:12] is the sub-list for method output_type
 	12, // [12:12] is the sub-list for method input_type

@@ -221,27 +221,27 @@ func (x *SetProtectedResponse) GetProtected() bool {
 	return false
 }
 
-type DiscreetChosenRequest struct {
+type SyncDiscreetRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *DiscreetChosenRequest) Reset() {
-	*x = DiscreetChosenRequest{}
+func (x *SyncDiscreetRequest) Reset() {
+	*x = SyncDiscreetRequest{}
 	mi := &file_actors_feature_modes_modes_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DiscreetChosenRequest) String() string {
+func (x *SyncDiscreetRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DiscreetChosenRequest) ProtoMessage() {}
+func (*SyncDiscreetRequest) ProtoMessage() {}
 
-func (x *DiscreetChosenRequest) ProtoReflect() protoreflect.Message {
+func (x *SyncDiscreetRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_modes_modes_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -253,38 +253,38 @@ func (x *DiscreetChosenRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DiscreetChosenRequest.ProtoReflect.Descriptor instead.
-func (*DiscreetChosenRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncDiscreetRequest.ProtoReflect.Descriptor instead.
+func (*SyncDiscreetRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *DiscreetChosenRequest) GetConversationId() uint64 {
+func (x *SyncDiscreetRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type DiscreetChosenResponse struct {
+type SyncDiscreetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DiscreetChosenResponse) Reset() {
-	*x = DiscreetChosenResponse{}
+func (x *SyncDiscreetResponse) Reset() {
+	*x = SyncDiscreetResponse{}
 	mi := &file_actors_feature_modes_modes_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DiscreetChosenResponse) String() string {
+func (x *SyncDiscreetResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DiscreetChosenResponse) ProtoMessage() {}
+func (*SyncDiscreetResponse) ProtoMessage() {}
 
-func (x *DiscreetChosenResponse) ProtoReflect() protoreflect.Message {
+func (x *SyncDiscreetResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_modes_modes_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -296,8 +296,8 @@ func (x *DiscreetChosenResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DiscreetChosenResponse.ProtoReflect.Descriptor instead.
-func (*DiscreetChosenResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncDiscreetResponse.ProtoReflect.Descriptor instead.
+func (*SyncDiscreetResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{5}
 }
 
@@ -372,17 +372,17 @@ const file_actors_feature_modes_modes_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02on\x18\x03 \x01(\bR\x02on\"4\n" +
 	"\x14SetProtectedResponse\x12\x1c\n" +
-	"\tprotected\x18\x01 \x01(\bR\tprotected\"@\n" +
-	"\x15DiscreetChosenRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16DiscreetChosenResponse\"N\n" +
+	"\tprotected\x18\x01 \x01(\bR\tprotected\">\n" +
+	"\x13SyncDiscreetRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x16\n" +
+	"\x14SyncDiscreetResponse\"N\n" +
 	"\x11ProtectionChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x1c\n" +
-	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xaf\x02\n" +
+	"\tprotected\x18\x02 \x01(\bR\tprotected:\v\x92\xb5\x18\a\b\x90\x03\x10\x02\x18\x012\xb1\x02\n" +
 	"\x05Modes\x12e\n" +
 	"\vSetDiscreet\x12\x1b.kith.v1.SetDiscreetRequest\x1a\x1c.kith.v1.SetDiscreetResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
-	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12U\n" +
-	"\x06Chosen\x12\x1e.kith.v1.DiscreetChosenRequest\x1a\x1f.kith.v1.DiscreetChosenResponse\"\n" +
+	"\fSetProtected\x12\x1c.kith.v1.SetProtectedRequest\x1a\x1d.kith.v1.SetProtectedResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
+	"\fSyncDiscreet\x12\x1c.kith.v1.SyncDiscreetRequest\x1a\x1d.kith.v1.SyncDiscreetResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -399,21 +399,21 @@ func file_actors_feature_modes_modes_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_modes_modes_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_actors_feature_modes_modes_proto_goTypes = []any{
-	(*SetDiscreetRequest)(nil),     // 0: kith.v1.SetDiscreetRequest
-	(*SetDiscreetResponse)(nil),    // 1: kith.v1.SetDiscreetResponse
-	(*SetProtectedRequest)(nil),    // 2: kith.v1.SetProtectedRequest
-	(*SetProtectedResponse)(nil),   // 3: kith.v1.SetProtectedResponse
-	(*DiscreetChosenRequest)(nil),  // 4: kith.v1.DiscreetChosenRequest
-	(*DiscreetChosenResponse)(nil), // 5: kith.v1.DiscreetChosenResponse
-	(*ProtectionChanged)(nil),      // 6: kith.v1.ProtectionChanged
+	(*SetDiscreetRequest)(nil),   // 0: kith.v1.SetDiscreetRequest
+	(*SetDiscreetResponse)(nil),  // 1: kith.v1.SetDiscreetResponse
+	(*SetProtectedRequest)(nil),  // 2: kith.v1.SetProtectedRequest
+	(*SetProtectedResponse)(nil), // 3: kith.v1.SetProtectedResponse
+	(*SyncDiscreetRequest)(nil),  // 4: kith.v1.SyncDiscreetRequest
+	(*SyncDiscreetResponse)(nil), // 5: kith.v1.SyncDiscreetResponse
+	(*ProtectionChanged)(nil),    // 6: kith.v1.ProtectionChanged
 }
 var file_actors_feature_modes_modes_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Modes.SetDiscreet:input_type -> kith.v1.SetDiscreetRequest
 	2, // 1: kith.v1.Modes.SetProtected:input_type -> kith.v1.SetProtectedRequest
-	4, // 2: kith.v1.Modes.Chosen:input_type -> kith.v1.DiscreetChosenRequest
+	4, // 2: kith.v1.Modes.SyncDiscreet:input_type -> kith.v1.SyncDiscreetRequest
 	1, // 3: kith.v1.Modes.SetDiscreet:output_type -> kith.v1.SetDiscreetResponse
 	3, // 4: kith.v1.Modes.SetProtected:output_type -> kith.v1.SetProtectedResponse
-	5, // 5: kith.v1.Modes.Chosen:output_type -> kith.v1.DiscreetChosenResponse
+	5, // 5: kith.v1.Modes.SyncDiscreet:output_type -> kith.v1.SyncDiscreetResponse
 	3, // [3:6] is the sub-list for method output_type
 	0, // [0:3] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name

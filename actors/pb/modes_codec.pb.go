@@ -43,24 +43,24 @@ func (m *SetProtectedResponse) CloneVT() *SetProtectedResponse {
 	return ProtoClone(m).(*SetProtectedResponse)
 }
 
-func (m *DiscreetChosenRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DiscreetChosenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DiscreetChosenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncDiscreetRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncDiscreetRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncDiscreetRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DiscreetChosenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DiscreetChosenRequest) CloneVT() *DiscreetChosenRequest {
-	return ProtoClone(m).(*DiscreetChosenRequest)
+func (m *SyncDiscreetRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncDiscreetRequest) CloneVT() *SyncDiscreetRequest {
+	return ProtoClone(m).(*SyncDiscreetRequest)
 }
 
-func (m *DiscreetChosenResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DiscreetChosenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DiscreetChosenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncDiscreetResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncDiscreetResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncDiscreetResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DiscreetChosenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DiscreetChosenResponse) CloneVT() *DiscreetChosenResponse {
-	return ProtoClone(m).(*DiscreetChosenResponse)
+func (m *SyncDiscreetResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncDiscreetResponse) CloneVT() *SyncDiscreetResponse {
+	return ProtoClone(m).(*SyncDiscreetResponse)
 }
 
 func (m *ProtectionChanged) SizeVT() int                { return ProtoSize(m) }

@@ -340,12 +340,12 @@ func (*NearbyStateRequest) Descriptor() ([]byte, []int) {
 
 type NearbyStateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Offered       bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"`                            // The caller can show themselves: this server has the feature, and they are no minor.
-	Area          string                 `protobuf:"bytes,2,opt,name=area,proto3" json:"area,omitempty"`                                   // Empty: they are hidden.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                // Unix milliseconds, like next_at.
-	Here          bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`                                  // This device says where they are.
-	NextAt        int64                  `protobuf:"varint,5,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`                // They have moved, and others see it then. No event says so.
-	MostMinutes   uint32                 `protobuf:"varint,6,opt,name=most_minutes,json=mostMinutes,proto3" json:"most_minutes,omitempty"` // That Show accepts.
+	Offered       bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"`                         // The caller can show themselves: this server has the feature, and they are no minor.
+	Area          string                 `protobuf:"bytes,2,opt,name=area,proto3" json:"area,omitempty"`                                // Empty: they are hidden.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                             // Unix milliseconds, like next_at.
+	Here          bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`                               // This device says where they are.
+	NextAt        int64                  `protobuf:"varint,5,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`             // They have moved, and others see it then. No event says so.
+	MaxMinutes    uint32                 `protobuf:"varint,6,opt,name=max_minutes,json=maxMinutes,proto3" json:"max_minutes,omitempty"` // That Show accepts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -415,9 +415,9 @@ func (x *NearbyStateResponse) GetNextAt() int64 {
 	return 0
 }
 
-func (x *NearbyStateResponse) GetMostMinutes() uint32 {
+func (x *NearbyStateResponse) GetMaxMinutes() uint32 {
 	if x != nil {
-		return x.MostMinutes
+		return x.MaxMinutes
 	}
 	return 0
 }
@@ -583,26 +583,26 @@ func (x *NearbyPerson) GetShared() []string {
 	return nil
 }
 
-type SettleNearbyRequest struct {
+type TickNearbyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleNearbyRequest) Reset() {
-	*x = SettleNearbyRequest{}
+func (x *TickNearbyRequest) Reset() {
+	*x = TickNearbyRequest{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleNearbyRequest) String() string {
+func (x *TickNearbyRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleNearbyRequest) ProtoMessage() {}
+func (*TickNearbyRequest) ProtoMessage() {}
 
-func (x *SettleNearbyRequest) ProtoReflect() protoreflect.Message {
+func (x *TickNearbyRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -614,31 +614,31 @@ func (x *SettleNearbyRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleNearbyRequest.ProtoReflect.Descriptor instead.
-func (*SettleNearbyRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use TickNearbyRequest.ProtoReflect.Descriptor instead.
+func (*TickNearbyRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{11}
 }
 
-type SettleNearbyResponse struct {
+type TickNearbyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleNearbyResponse) Reset() {
-	*x = SettleNearbyResponse{}
+func (x *TickNearbyResponse) Reset() {
+	*x = TickNearbyResponse{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleNearbyResponse) String() string {
+func (x *TickNearbyResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleNearbyResponse) ProtoMessage() {}
+func (*TickNearbyResponse) ProtoMessage() {}
 
-func (x *SettleNearbyResponse) ProtoReflect() protoreflect.Message {
+func (x *TickNearbyResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -650,12 +650,12 @@ func (x *SettleNearbyResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleNearbyResponse.ProtoReflect.Descriptor instead.
-func (*SettleNearbyResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use TickNearbyResponse.ProtoReflect.Descriptor instead.
+func (*TickNearbyResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{12}
 }
 
-type OneNearbyRequest struct {
+type GetNearbyAreaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Tags          []string               `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"` // Of the caller.
@@ -663,20 +663,20 @@ type OneNearbyRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OneNearbyRequest) Reset() {
-	*x = OneNearbyRequest{}
+func (x *GetNearbyAreaRequest) Reset() {
+	*x = GetNearbyAreaRequest{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OneNearbyRequest) String() string {
+func (x *GetNearbyAreaRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OneNearbyRequest) ProtoMessage() {}
+func (*GetNearbyAreaRequest) ProtoMessage() {}
 
-func (x *OneNearbyRequest) ProtoReflect() protoreflect.Message {
+func (x *GetNearbyAreaRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -688,26 +688,26 @@ func (x *OneNearbyRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OneNearbyRequest.ProtoReflect.Descriptor instead.
-func (*OneNearbyRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetNearbyAreaRequest.ProtoReflect.Descriptor instead.
+func (*GetNearbyAreaRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *OneNearbyRequest) GetUserId() string {
+func (x *GetNearbyAreaRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *OneNearbyRequest) GetTags() []string {
+func (x *GetNearbyAreaRequest) GetTags() []string {
 	if x != nil {
 		return x.Tags
 	}
 	return nil
 }
 
-type OneNearbyResponse struct {
+type GetNearbyAreaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"` // 0: the caller may not know it.
 	Shared        []string               `protobuf:"bytes,2,rep,name=shared,proto3" json:"shared,omitempty"`
@@ -715,20 +715,20 @@ type OneNearbyResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OneNearbyResponse) Reset() {
-	*x = OneNearbyResponse{}
+func (x *GetNearbyAreaResponse) Reset() {
+	*x = GetNearbyAreaResponse{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OneNearbyResponse) String() string {
+func (x *GetNearbyAreaResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OneNearbyResponse) ProtoMessage() {}
+func (*GetNearbyAreaResponse) ProtoMessage() {}
 
-func (x *OneNearbyResponse) ProtoReflect() protoreflect.Message {
+func (x *GetNearbyAreaResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -740,26 +740,26 @@ func (x *OneNearbyResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OneNearbyResponse.ProtoReflect.Descriptor instead.
-func (*OneNearbyResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetNearbyAreaResponse.ProtoReflect.Descriptor instead.
+func (*GetNearbyAreaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *OneNearbyResponse) GetArea() uint64 {
+func (x *GetNearbyAreaResponse) GetArea() uint64 {
 	if x != nil {
 		return x.Area
 	}
 	return 0
 }
 
-func (x *OneNearbyResponse) GetShared() []string {
+func (x *GetNearbyAreaResponse) GetShared() []string {
 	if x != nil {
 		return x.Shared
 	}
 	return nil
 }
 
-type StandRequest struct {
+type UpdateDistrictRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"`
 	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"`
@@ -768,20 +768,20 @@ type StandRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StandRequest) Reset() {
-	*x = StandRequest{}
+func (x *UpdateDistrictRequest) Reset() {
+	*x = UpdateDistrictRequest{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StandRequest) String() string {
+func (x *UpdateDistrictRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StandRequest) ProtoMessage() {}
+func (*UpdateDistrictRequest) ProtoMessage() {}
 
-func (x *StandRequest) ProtoReflect() protoreflect.Message {
+func (x *UpdateDistrictRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -793,52 +793,52 @@ func (x *StandRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StandRequest.ProtoReflect.Descriptor instead.
-func (*StandRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDistrictRequest.ProtoReflect.Descriptor instead.
+func (*UpdateDistrictRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *StandRequest) GetArea() uint64 {
+func (x *UpdateDistrictRequest) GetArea() uint64 {
 	if x != nil {
 		return x.Area
 	}
 	return 0
 }
 
-func (x *StandRequest) GetUser() uint64 {
+func (x *UpdateDistrictRequest) GetUser() uint64 {
 	if x != nil {
 		return x.User
 	}
 	return 0
 }
 
-func (x *StandRequest) GetUserId() string {
+func (x *UpdateDistrictRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type StandResponse struct {
+type UpdateDistrictResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *StandResponse) Reset() {
-	*x = StandResponse{}
+func (x *UpdateDistrictResponse) Reset() {
+	*x = UpdateDistrictResponse{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *StandResponse) String() string {
+func (x *UpdateDistrictResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*StandResponse) ProtoMessage() {}
+func (*UpdateDistrictResponse) ProtoMessage() {}
 
-func (x *StandResponse) ProtoReflect() protoreflect.Message {
+func (x *UpdateDistrictResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -850,8 +850,8 @@ func (x *StandResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use StandResponse.ProtoReflect.Descriptor instead.
-func (*StandResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDistrictResponse.ProtoReflect.Descriptor instead.
+func (*UpdateDistrictResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{16}
 }
 
@@ -996,8 +996,8 @@ func (*NearbyChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{19}
 }
 
-// Shown is where others see the user.
-type Shown struct {
+// NearbyPosition is where others see the user.
+type NearbyPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`
 	NextArea      string                 `protobuf:"bytes,2,opt,name=next_area,json=nextArea,proto3" json:"next_area,omitempty"` // Where others see them from next_at on; empty: they stay.
@@ -1008,20 +1008,20 @@ type Shown struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Shown) Reset() {
-	*x = Shown{}
+func (x *NearbyPosition) Reset() {
+	*x = NearbyPosition{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Shown) String() string {
+func (x *NearbyPosition) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Shown) ProtoMessage() {}
+func (*NearbyPosition) ProtoMessage() {}
 
-func (x *Shown) ProtoReflect() protoreflect.Message {
+func (x *NearbyPosition) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1033,68 +1033,68 @@ func (x *Shown) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Shown.ProtoReflect.Descriptor instead.
-func (*Shown) Descriptor() ([]byte, []int) {
+// Deprecated: Use NearbyPosition.ProtoReflect.Descriptor instead.
+func (*NearbyPosition) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *Shown) GetArea() string {
+func (x *NearbyPosition) GetArea() string {
 	if x != nil {
 		return x.Area
 	}
 	return ""
 }
 
-func (x *Shown) GetNextArea() string {
+func (x *NearbyPosition) GetNextArea() string {
 	if x != nil {
 		return x.NextArea
 	}
 	return ""
 }
 
-func (x *Shown) GetNextAt() int64 {
+func (x *NearbyPosition) GetNextAt() int64 {
 	if x != nil {
 		return x.NextAt
 	}
 	return 0
 }
 
-func (x *Shown) GetUntil() int64 {
+func (x *NearbyPosition) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *Shown) GetDevice() string {
+func (x *NearbyPosition) GetDevice() string {
 	if x != nil {
 		return x.Device
 	}
 	return ""
 }
 
-// A Standing is somebody who is shown in a district. The user's own row decides whether they still are.
-type Standing struct {
+// A DistrictPerson is somebody who is shown in a district. The user's own row decides whether they still are.
+type DistrictPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Standing) Reset() {
-	*x = Standing{}
+func (x *DistrictPerson) Reset() {
+	*x = DistrictPerson{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Standing) String() string {
+func (x *DistrictPerson) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Standing) ProtoMessage() {}
+func (*DistrictPerson) ProtoMessage() {}
 
-func (x *Standing) ProtoReflect() protoreflect.Message {
+func (x *DistrictPerson) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1106,40 +1106,40 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Standing.ProtoReflect.Descriptor instead.
-func (*Standing) Descriptor() ([]byte, []int) {
+// Deprecated: Use DistrictPerson.ProtoReflect.Descriptor instead.
+func (*DistrictPerson) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *Standing) GetUserId() string {
+func (x *DistrictPerson) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-// Shows counts how often the user has shown themselves.
-type Shows struct {
+// NearbyQuota counts how often the user has shown themselves.
+type NearbyQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Shows) Reset() {
-	*x = Shows{}
+func (x *NearbyQuota) Reset() {
+	*x = NearbyQuota{}
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Shows) String() string {
+func (x *NearbyQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Shows) ProtoMessage() {}
+func (*NearbyQuota) ProtoMessage() {}
 
-func (x *Shows) ProtoReflect() protoreflect.Message {
+func (x *NearbyQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1151,12 +1151,12 @@ func (x *Shows) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Shows.ProtoReflect.Descriptor instead.
-func (*Shows) Descriptor() ([]byte, []int) {
+// Deprecated: Use NearbyQuota.ProtoReflect.Descriptor instead.
+func (*NearbyQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *Shows) GetCountsUntil() int64 {
+func (x *NearbyQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -1183,14 +1183,15 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x14\n" +
 	"\x12HideNearbyResponse\"\x14\n" +
-	"\x12NearbyStateRequest\"\xa9\x01\n" +
+	"\x12NearbyStateRequest\"\xa7\x01\n" +
 	"\x13NearbyStateResponse\x12\x18\n" +
 	"\aoffered\x18\x01 \x01(\bR\aoffered\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04here\x18\x04 \x01(\bR\x04here\x12\x17\n" +
-	"\anext_at\x18\x05 \x01(\x03R\x06nextAt\x12!\n" +
-	"\fmost_minutes\x18\x06 \x01(\rR\vmostMinutes\"+\n" +
+	"\anext_at\x18\x05 \x01(\x03R\x06nextAt\x12\x1f\n" +
+	"\vmax_minutes\x18\x06 \x01(\rR\n" +
+	"maxMinutes\"+\n" +
 	"\x11FindNearbyRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"[\n" +
 	"\x12FindNearbyResponse\x12-\n" +
@@ -1199,47 +1200,47 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\fNearbyPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\twithin_km\x18\x02 \x01(\rR\bwithinKm\x12\x16\n" +
-	"\x06shared\x18\x03 \x03(\tR\x06shared\"\x15\n" +
-	"\x13SettleNearbyRequest\"\x16\n" +
-	"\x14SettleNearbyResponse\"?\n" +
-	"\x10OneNearbyRequest\x12\x17\n" +
+	"\x06shared\x18\x03 \x03(\tR\x06shared\"\x13\n" +
+	"\x11TickNearbyRequest\"\x14\n" +
+	"\x12TickNearbyResponse\"C\n" +
+	"\x14GetNearbyAreaRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04tags\x18\x02 \x03(\tR\x04tags\"?\n" +
-	"\x11OneNearbyResponse\x12\x12\n" +
+	"\x04tags\x18\x02 \x03(\tR\x04tags\"C\n" +
+	"\x15GetNearbyAreaResponse\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\x06R\x04area\x12\x16\n" +
-	"\x06shared\x18\x02 \x03(\tR\x06shared\"O\n" +
-	"\fStandRequest\x12\x12\n" +
+	"\x06shared\x18\x02 \x03(\tR\x06shared\"X\n" +
+	"\x15UpdateDistrictRequest\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\x06R\x04area\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\x04R\x04user\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x0f\n" +
-	"\rStandResponse\"U\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x18\n" +
+	"\x16UpdateDistrictResponse\"U\n" +
 	"\rAroundRequest\x12\x1a\n" +
 	"\bdistrict\x18\x01 \x01(\x04R\bdistrict\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\x06R\x04area\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"+\n" +
 	"\x0eAroundResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"\x1c\n" +
-	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"\xeb\x01\n" +
-	"\x05Shown\x12\x12\n" +
+	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"\xf4\x01\n" +
+	"\x0eNearbyPosition\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\tR\x04area\x12\x1b\n" +
 	"\tnext_area\x18\x02 \x01(\tR\bnextArea\x12\x17\n" +
 	"\anext_at\x18\x03 \x01(\x03R\x06nextAt\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x05 \x01(\tR\x06device:j\x9a\xb5\x18f\b\xa8\x02\x1aSto show people nearby in which area they are, until they hide or their time is over*\x06nearby0\x01@\x01X\x01\"q\n" +
-	"\bStanding\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:L\x9a\xb5\x18H\b\xa9\x02\x1a-to find them from nearby while they are shown0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x87\x01\n" +
-	"\x05Shows\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:[\x9a\xb5\x18W\b\xaa\x02\x1a6to limit from how many places one account looks around*\x06nearby0\x01@\x01X\x01r\fcounts_until2\xd9\x05\n" +
+	"\x06device\x18\x05 \x01(\tR\x06device:j\x9a\xb5\x18f\b\xa8\x02\x1aSto show people nearby in which area they are, until they hide or their time is over*\x06nearby0\x01@\x01X\x01\"w\n" +
+	"\x0eDistrictPerson\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:L\x9a\xb5\x18H\b\xa9\x02\x1a-to find them from nearby while they are shown0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x8d\x01\n" +
+	"\vNearbyQuota\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:[\x9a\xb5\x18W\b\xaa\x02\x1a6to limit from how many places one account looks around*\x06nearby0\x01@\x01X\x01r\fcounts_until2\xfa\x05\n" +
 	"\x06Nearby\x12L\n" +
 	"\x04Show\x12\x1a.kith.v1.ShowNearbyRequest\x1a\x1b.kith.v1.ShowNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12L\n" +
 	"\x04Move\x12\x1a.kith.v1.MoveNearbyRequest\x1a\x1b.kith.v1.MoveNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12O\n" +
 	"\x04Hide\x12\x1a.kith.v1.HideNearbyRequest\x1a\x1b.kith.v1.HideNearbyResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01P\x01\x12O\n" +
 	"\x05State\x12\x1b.kith.v1.NearbyStateRequest\x1a\x1c.kith.v1.NearbyStateResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
-	"\x04Find\x12\x1a.kith.v1.FindNearbyRequest\x1a\x1b.kith.v1.FindNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x06Settle\x12\x1c.kith.v1.SettleNearbyRequest\x1a\x1d.kith.v1.SettleNearbyResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
-	"\x03One\x12\x19.kith.v1.OneNearbyRequest\x1a\x1a.kith.v1.OneNearbyResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12D\n" +
-	"\x05Stand\x12\x15.kith.v1.StandRequest\x1a\x16.kith.v1.StandResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12R\n" +
+	"\x04Find\x12\x1a.kith.v1.FindNearbyRequest\x1a\x1b.kith.v1.FindNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x04Tick\x12\x1a.kith.v1.TickNearbyRequest\x1a\x1b.kith.v1.TickNearbyResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
+	"\aGetArea\x12\x1d.kith.v1.GetNearbyAreaRequest\x1a\x1e.kith.v1.GetNearbyAreaResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12_\n" +
+	"\x0eUpdateDistrict\x12\x1e.kith.v1.UpdateDistrictRequest\x1a\x1f.kith.v1.UpdateDistrictResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12R\n" +
 	"\x06Around\x12\x16.kith.v1.AroundRequest\x1a\x17.kith.v1.AroundResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1256,29 +1257,29 @@ func file_actors_feature_nearby_nearby_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_nearby_nearby_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_nearby_nearby_proto_goTypes = []any{
-	(*ShowNearbyRequest)(nil),    // 0: kith.v1.ShowNearbyRequest
-	(*ShowNearbyResponse)(nil),   // 1: kith.v1.ShowNearbyResponse
-	(*MoveNearbyRequest)(nil),    // 2: kith.v1.MoveNearbyRequest
-	(*MoveNearbyResponse)(nil),   // 3: kith.v1.MoveNearbyResponse
-	(*HideNearbyRequest)(nil),    // 4: kith.v1.HideNearbyRequest
-	(*HideNearbyResponse)(nil),   // 5: kith.v1.HideNearbyResponse
-	(*NearbyStateRequest)(nil),   // 6: kith.v1.NearbyStateRequest
-	(*NearbyStateResponse)(nil),  // 7: kith.v1.NearbyStateResponse
-	(*FindNearbyRequest)(nil),    // 8: kith.v1.FindNearbyRequest
-	(*FindNearbyResponse)(nil),   // 9: kith.v1.FindNearbyResponse
-	(*NearbyPerson)(nil),         // 10: kith.v1.NearbyPerson
-	(*SettleNearbyRequest)(nil),  // 11: kith.v1.SettleNearbyRequest
-	(*SettleNearbyResponse)(nil), // 12: kith.v1.SettleNearbyResponse
-	(*OneNearbyRequest)(nil),     // 13: kith.v1.OneNearbyRequest
-	(*OneNearbyResponse)(nil),    // 14: kith.v1.OneNearbyResponse
-	(*StandRequest)(nil),         // 15: kith.v1.StandRequest
-	(*StandResponse)(nil),        // 16: kith.v1.StandResponse
-	(*AroundRequest)(nil),        // 17: kith.v1.AroundRequest
-	(*AroundResponse)(nil),       // 18: kith.v1.AroundResponse
-	(*NearbyChanged)(nil),        // 19: kith.v1.NearbyChanged
-	(*Shown)(nil),                // 20: kith.v1.Shown
-	(*Standing)(nil),             // 21: kith.v1.Standing
-	(*Shows)(nil),                // 22: kith.v1.Shows
+	(*ShowNearbyRequest)(nil),      // 0: kith.v1.ShowNearbyRequest
+	(*ShowNearbyResponse)(nil),     // 1: kith.v1.ShowNearbyResponse
+	(*MoveNearbyRequest)(nil),      // 2: kith.v1.MoveNearbyRequest
+	(*MoveNearbyResponse)(nil),     // 3: kith.v1.MoveNearbyResponse
+	(*HideNearbyRequest)(nil),      // 4: kith.v1.HideNearbyRequest
+	(*HideNearbyResponse)(nil),     // 5: kith.v1.HideNearbyResponse
+	(*NearbyStateRequest)(nil),     // 6: kith.v1.NearbyStateRequest
+	(*NearbyStateResponse)(nil),    // 7: kith.v1.NearbyStateResponse
+	(*FindNearbyRequest)(nil),      // 8: kith.v1.FindNearbyRequest
+	(*FindNearbyResponse)(nil),     // 9: kith.v1.FindNearbyResponse
+	(*NearbyPerson)(nil),           // 10: kith.v1.NearbyPerson
+	(*TickNearbyRequest)(nil),      // 11: kith.v1.TickNearbyRequest
+	(*TickNearbyResponse)(nil),     // 12: kith.v1.TickNearbyResponse
+	(*GetNearbyAreaRequest)(nil),   // 13: kith.v1.GetNearbyAreaRequest
+	(*GetNearbyAreaResponse)(nil),  // 14: kith.v1.GetNearbyAreaResponse
+	(*UpdateDistrictRequest)(nil),  // 15: kith.v1.UpdateDistrictRequest
+	(*UpdateDistrictResponse)(nil), // 16: kith.v1.UpdateDistrictResponse
+	(*AroundRequest)(nil),          // 17: kith.v1.AroundRequest
+	(*AroundResponse)(nil),         // 18: kith.v1.AroundResponse
+	(*NearbyChanged)(nil),          // 19: kith.v1.NearbyChanged
+	(*NearbyPosition)(nil),         // 20: kith.v1.NearbyPosition
+	(*DistrictPerson)(nil),         // 21: kith.v1.DistrictPerson
+	(*NearbyQuota)(nil),            // 22: kith.v1.NearbyQuota
 }
 var file_actors_feature_nearby_nearby_proto_depIdxs = []int32{
 	10, // 0: kith.v1.FindNearbyResponse.people:type_name -> kith.v1.NearbyPerson
@@ -1287,18 +1288,18 @@ var file_actors_feature_nearby_nearby_proto_depIdxs = []int32{
 	4,  // 3: kith.v1.Nearby.Hide:input_type -> kith.v1.HideNearbyRequest
 	6,  // 4: kith.v1.Nearby.State:input_type -> kith.v1.NearbyStateRequest
 	8,  // 5: kith.v1.Nearby.Find:input_type -> kith.v1.FindNearbyRequest
-	11, // 6: kith.v1.Nearby.Settle:input_type -> kith.v1.SettleNearbyRequest
-	13, // 7: kith.v1.Nearby.One:input_type -> kith.v1.OneNearbyRequest
-	15, // 8: kith.v1.Nearby.Stand:input_type -> kith.v1.StandRequest
+	11, // 6: kith.v1.Nearby.Tick:input_type -> kith.v1.TickNearbyRequest
+	13, // 7: kith.v1.Nearby.GetArea:input_type -> kith.v1.GetNearbyAreaRequest
+	15, // 8: kith.v1.Nearby.UpdateDistrict:input_type -> kith.v1.UpdateDistrictRequest
 	17, // 9: kith.v1.Nearby.Around:input_type -> kith.v1.AroundRequest
 	1,  // 10: kith.v1.Nearby.Show:output_type -> kith.v1.ShowNearbyResponse
 	3,  // 11: kith.v1.Nearby.Move:output_type -> kith.v1.MoveNearbyResponse
 	5,  // 12: kith.v1.Nearby.Hide:output_type -> kith.v1.HideNearbyResponse
 	7,  // 13: kith.v1.Nearby.State:output_type -> kith.v1.NearbyStateResponse
 	9,  // 14: kith.v1.Nearby.Find:output_type -> kith.v1.FindNearbyResponse
-	12, // 15: kith.v1.Nearby.Settle:output_type -> kith.v1.SettleNearbyResponse
-	14, // 16: kith.v1.Nearby.One:output_type -> kith.v1.OneNearbyResponse
-	16, // 17: kith.v1.Nearby.Stand:output_type -> kith.v1.StandResponse
+	12, // 15: kith.v1.Nearby.Tick:output_type -> kith.v1.TickNearbyResponse
+	14, // 16: kith.v1.Nearby.GetArea:output_type -> kith.v1.GetNearbyAreaResponse
+	16, // 17: kith.v1.Nearby.UpdateDistrict:output_type -> kith.v1.UpdateDistrictResponse
 	18, // 18: kith.v1.Nearby.Around:output_type -> kith.v1.AroundResponse
 	10, // [10:19] is the sub-list for method output_type
 	1,  // [1:10] is the sub-list for method input_type

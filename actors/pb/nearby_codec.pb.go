@@ -101,53 +101,63 @@ func (m *NearbyPerson) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *NearbyPerson) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *NearbyPerson) CloneVT() *NearbyPerson                       { return ProtoClone(m).(*NearbyPerson) }
 
-func (m *SettleNearbyRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleNearbyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleNearbyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TickNearbyRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *TickNearbyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TickNearbyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleNearbyRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleNearbyRequest) CloneVT() *SettleNearbyRequest {
-	return ProtoClone(m).(*SettleNearbyRequest)
-}
+func (m *TickNearbyRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *TickNearbyRequest) CloneVT() *TickNearbyRequest { return ProtoClone(m).(*TickNearbyRequest) }
 
-func (m *SettleNearbyResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleNearbyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleNearbyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TickNearbyResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *TickNearbyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TickNearbyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleNearbyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleNearbyResponse) CloneVT() *SettleNearbyResponse {
-	return ProtoClone(m).(*SettleNearbyResponse)
+func (m *TickNearbyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TickNearbyResponse) CloneVT() *TickNearbyResponse {
+	return ProtoClone(m).(*TickNearbyResponse)
 }
 
-func (m *OneNearbyRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *OneNearbyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OneNearbyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetNearbyAreaRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNearbyAreaRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNearbyAreaRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OneNearbyRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *OneNearbyRequest) CloneVT() *OneNearbyRequest { return ProtoClone(m).(*OneNearbyRequest) }
+func (m *GetNearbyAreaRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNearbyAreaRequest) CloneVT() *GetNearbyAreaRequest {
+	return ProtoClone(m).(*GetNearbyAreaRequest)
+}
 
-func (m *OneNearbyResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *OneNearbyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OneNearbyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetNearbyAreaResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNearbyAreaResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNearbyAreaResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OneNearbyResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *OneNearbyResponse) CloneVT() *OneNearbyResponse { return ProtoClone(m).(*OneNearbyResponse) }
+func (m *GetNearbyAreaResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNearbyAreaResponse) CloneVT() *GetNearbyAreaResponse {
+	return ProtoClone(m).(*GetNearbyAreaResponse)
+}
 
-func (m *StandRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *StandRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *StandRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *StandRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *StandRequest) CloneVT() *StandRequest                       { return ProtoClone(m).(*StandRequest) }
+func (m *UpdateDistrictRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDistrictRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDistrictRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UpdateDistrictRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDistrictRequest) CloneVT() *UpdateDistrictRequest {
+	return ProtoClone(m).(*UpdateDistrictRequest)
+}
 
-func (m *StandResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *StandResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *StandResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *StandResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *StandResponse) CloneVT() *StandResponse                      { return ProtoClone(m).(*StandResponse) }
+func (m *UpdateDistrictResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDistrictResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDistrictResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UpdateDistrictResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDistrictResponse) CloneVT() *UpdateDistrictResponse {
+	return ProtoClone(m).(*UpdateDistrictResponse)
+}
 
 func (m *AroundRequest) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AroundRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -169,20 +179,24 @@ func (m *NearbyChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *NearbyChanged) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *NearbyChanged) CloneVT() *NearbyChanged                      { return ProtoClone(m).(*NearbyChanged) }
 
-func (m *Shown) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Shown) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Shown) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Shown) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Shown) CloneVT() *Shown                              { return ProtoClone(m).(*Shown) }
+func (m *NearbyPosition) SizeVT() int                { return ProtoSize(m) }
+func (m *NearbyPosition) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NearbyPosition) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NearbyPosition) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NearbyPosition) CloneVT() *NearbyPosition   { return ProtoClone(m).(*NearbyPosition) }
 
-func (m *Standing) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Standing) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Standing) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Standing) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Standing) CloneVT() *Standing                           { return ProtoClone(m).(*Standing) }
+func (m *DistrictPerson) SizeVT() int                { return ProtoSize(m) }
+func (m *DistrictPerson) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *DistrictPerson) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *DistrictPerson) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *DistrictPerson) CloneVT() *DistrictPerson   { return ProtoClone(m).(*DistrictPerson) }
 
-func (m *Shows) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Shows) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Shows) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Shows) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Shows) CloneVT() *Shows                              { return ProtoClone(m).(*Shows) }
+func (m *NearbyQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *NearbyQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *NearbyQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *NearbyQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *NearbyQuota) CloneVT() *NearbyQuota                        { return ProtoClone(m).(*NearbyQuota) }

@@ -3,28 +3,28 @@
 
 package pb
 
-// StandingKey is the key of a row of Standing.
-type StandingKey struct {
+// DistrictPersonKey is the key of a row of DistrictPerson.
+type DistrictPersonKey struct {
 	Area uint64
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (StandingKey) Row() *Standing { return nil }
+func (DistrictPersonKey) Row() *DistrictPerson { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k StandingKey) AppendTo(b Key) Key {
+func (k DistrictPersonKey) AppendTo(b Key) Key {
 	return b.U64(k.Area).U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (StandingKey) TakeFrom(b Key) (k StandingKey, rest Key) {
+func (DistrictPersonKey) TakeFrom(b Key) (k DistrictPersonKey, rest Key) {
 	k.Area, b = b.TakeU64()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// StandingByArea names the rows whose keys begin so.
-func StandingByArea(area uint64) Prefix[StandingKey] {
-	return Prefix[StandingKey](Key(nil).U64(area))
+// DistrictPersonByArea names the rows whose keys begin so.
+func DistrictPersonByArea(area uint64) Prefix[DistrictPersonKey] {
+	return Prefix[DistrictPersonKey](Key(nil).U64(area))
 }

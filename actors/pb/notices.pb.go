@@ -29,14 +29,14 @@ const (
 	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
 	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
 	// The post is a meetup for which the user has answered.
-	PostNotice_SEATED        PostNotice_Why = 4 // They have moved up from the waiting list.
-	PostNotice_TURNED_AWAY   PostNotice_Why = 5 // By the organiser.
-	PostNotice_RESCHEDULED   PostNotice_Why = 6 // Its time or its place has changed.
-	PostNotice_CALLED_OFF    PostNotice_Why = 7 // The post may be gone, too.
-	PostNotice_TOMORROW      PostNotice_Why = 8
-	PostNotice_IN_AN_HOUR    PostNotice_Why = 9
-	PostNotice_PLEA_ANSWERED PostNotice_Why = 16 // The post is an album, and a plea of the user has ended: see Albums.Plead.
-	PostNotice_PLEADED       PostNotice_Why = 17 // The post is an album, and the user can answer a plea.
+	PostNotice_SEATED               PostNotice_Why = 4 // They have moved up from the waiting list.
+	PostNotice_REMOVED_BY_ORGANISER PostNotice_Why = 5 // By the organiser.
+	PostNotice_RESCHEDULED          PostNotice_Why = 6 // Its time or its place has changed.
+	PostNotice_CANCELLED            PostNotice_Why = 7 // The post may be gone, too.
+	PostNotice_TOMORROW             PostNotice_Why = 8
+	PostNotice_IN_AN_HOUR           PostNotice_Why = 9
+	PostNotice_REMOVAL_DECIDED      PostNotice_Why = 16 // The post is an album, and a plea of the user has ended: see Albums.RequestRemoval.
+	PostNotice_REMOVAL_REQUESTED    PostNotice_Why = 17 // The post is an album, and the user can answer a plea.
 	// These have no post.
 	PostNotice_ASKED_TO_JOIN PostNotice_Why = 32 // Somebody waits for the user to let them into the tribe.
 	PostNotice_REPORTED      PostNotice_Why = 33 // A report waits for the user, who is a moderator.
@@ -51,33 +51,33 @@ var (
 		2:  "REPLIED",
 		3:  "MENTIONED",
 		4:  "SEATED",
-		5:  "TURNED_AWAY",
+		5:  "REMOVED_BY_ORGANISER",
 		6:  "RESCHEDULED",
-		7:  "CALLED_OFF",
+		7:  "CANCELLED",
 		8:  "TOMORROW",
 		9:  "IN_AN_HOUR",
-		16: "PLEA_ANSWERED",
-		17: "PLEADED",
+		16: "REMOVAL_DECIDED",
+		17: "REMOVAL_REQUESTED",
 		32: "ASKED_TO_JOIN",
 		33: "REPORTED",
 		34: "DISSOLVED",
 	}
 	PostNotice_Why_value = map[string]int32{
-		"WHY_UNSPECIFIED": 0,
-		"COMMENTED":       1,
-		"REPLIED":         2,
-		"MENTIONED":       3,
-		"SEATED":          4,
-		"TURNED_AWAY":     5,
-		"RESCHEDULED":     6,
-		"CALLED_OFF":      7,
-		"TOMORROW":        8,
-		"IN_AN_HOUR":      9,
-		"PLEA_ANSWERED":   16,
-		"PLEADED":         17,
-		"ASKED_TO_JOIN":   32,
-		"REPORTED":        33,
-		"DISSOLVED":       34,
+		"WHY_UNSPECIFIED":      0,
+		"COMMENTED":            1,
+		"REPLIED":              2,
+		"MENTIONED":            3,
+		"SEATED":               4,
+		"REMOVED_BY_ORGANISER": 5,
+		"RESCHEDULED":          6,
+		"CANCELLED":            7,
+		"TOMORROW":             8,
+		"IN_AN_HOUR":           9,
+		"REMOVAL_DECIDED":      16,
+		"REMOVAL_REQUESTED":    17,
+		"ASKED_TO_JOIN":        32,
+		"REPORTED":             33,
+		"DISSOLVED":            34,
 	}
 )
 
@@ -488,7 +488,7 @@ type PostNotice struct {
 	Withdrawn      bool                   `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Its causes are gone, and List leaves it out.
 	// Only the server has these.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
-	RingsAt       int64               `protobuf:"varint,10,opt,name=rings_at,json=ringsAt,proto3" json:"rings_at,omitempty"` // When devices were last alerted, or will be, in Unix milliseconds.
+	AlertAt       int64               `protobuf:"varint,10,opt,name=alert_at,json=alertAt,proto3" json:"alert_at,omitempty"` // When devices were last alerted, or will be, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -586,36 +586,36 @@ func (x *PostNotice) GetCauses() []*PostNotice_Cause {
 	return nil
 }
 
-func (x *PostNotice) GetRingsAt() int64 {
+func (x *PostNotice) GetAlertAt() int64 {
 	if x != nil {
-		return x.RingsAt
+		return x.AlertAt
 	}
 	return 0
 }
 
-// UnheededRings has the times for which the user's devices were alerted lately, and at which the user has not looked.
-type UnheededRings struct {
+// UnseenAlerts has the times for which the user's devices were alerted lately, and at which the user has not looked.
+type UnseenAlerts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rings         []*UnheededRings_Ring  `protobuf:"bytes,1,rep,name=rings,proto3" json:"rings,omitempty"`
+	Alerts        []*UnseenAlerts_Alert  `protobuf:"bytes,1,rep,name=alerts,proto3" json:"alerts,omitempty"`
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnheededRings) Reset() {
-	*x = UnheededRings{}
+func (x *UnseenAlerts) Reset() {
+	*x = UnseenAlerts{}
 	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnheededRings) String() string {
+func (x *UnseenAlerts) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnheededRings) ProtoMessage() {}
+func (*UnseenAlerts) ProtoMessage() {}
 
-func (x *UnheededRings) ProtoReflect() protoreflect.Message {
+func (x *UnseenAlerts) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -627,19 +627,19 @@ func (x *UnheededRings) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnheededRings.ProtoReflect.Descriptor instead.
-func (*UnheededRings) Descriptor() ([]byte, []int) {
+// Deprecated: Use UnseenAlerts.ProtoReflect.Descriptor instead.
+func (*UnseenAlerts) Descriptor() ([]byte, []int) {
 	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *UnheededRings) GetRings() []*UnheededRings_Ring {
+func (x *UnseenAlerts) GetAlerts() []*UnseenAlerts_Alert {
 	if x != nil {
-		return x.Rings
+		return x.Alerts
 	}
 	return nil
 }
 
-func (x *UnheededRings) GetEndsAt() int64 {
+func (x *UnseenAlerts) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
@@ -715,7 +715,7 @@ func (x *PostNotice_Cause) GetMark() uint32 {
 	return 0
 }
 
-type UnheededRings_Ring struct {
+type UnseenAlerts_Alert struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	At             int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -726,20 +726,20 @@ type UnheededRings_Ring struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *UnheededRings_Ring) Reset() {
-	*x = UnheededRings_Ring{}
+func (x *UnseenAlerts_Alert) Reset() {
+	*x = UnseenAlerts_Alert{}
 	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnheededRings_Ring) String() string {
+func (x *UnseenAlerts_Alert) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnheededRings_Ring) ProtoMessage() {}
+func (*UnseenAlerts_Alert) ProtoMessage() {}
 
-func (x *UnheededRings_Ring) ProtoReflect() protoreflect.Message {
+func (x *UnseenAlerts_Alert) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -751,40 +751,40 @@ func (x *UnheededRings_Ring) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnheededRings_Ring.ProtoReflect.Descriptor instead.
-func (*UnheededRings_Ring) Descriptor() ([]byte, []int) {
+// Deprecated: Use UnseenAlerts_Alert.ProtoReflect.Descriptor instead.
+func (*UnseenAlerts_Alert) Descriptor() ([]byte, []int) {
 	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8, 0}
 }
 
-func (x *UnheededRings_Ring) GetAt() int64 {
+func (x *UnseenAlerts_Alert) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *UnheededRings_Ring) GetConversationId() uint64 {
+func (x *UnseenAlerts_Alert) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *UnheededRings_Ring) GetSeq() uint64 {
+func (x *UnseenAlerts_Alert) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *UnheededRings_Ring) GetWhy() PostNotice_Why {
+func (x *UnseenAlerts_Alert) GetWhy() PostNotice_Why {
 	if x != nil {
 		return x.Why
 	}
 	return PostNotice_WHY_UNSPECIFIED
 }
 
-func (x *UnheededRings_Ring) GetMark() uint32 {
+func (x *UnseenAlerts_Alert) GetMark() uint32 {
 	if x != nil {
 		return x.Mark
 	}
@@ -817,7 +817,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x14NotifyOfPostResponse\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xa5\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xb8\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -829,36 +829,35 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\acomment\x18\a \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\b \x01(\bR\twithdrawn\x127\n" +
 	"\x06causes\x18\t \x03(\v2\x19.kith.v1.PostNotice.CauseB\x04\xb0\xb5\x18\x01R\x06causes\x12\x1f\n" +
-	"\brings_at\x18\n" +
-	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aringsAt\x1ap\n" +
+	"\balert_at\x18\n" +
+	" \x01(\x03B\x04\xb0\xb5\x18\x01R\aalertAt\x1ap\n" +
 	"\x05Cause\x12)\n" +
 	"\x03why\x18\x01 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\x04R\acomment\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x12\n" +
-	"\x04mark\x18\x04 \x01(\rR\x04mark\"\xf1\x01\n" +
+	"\x04mark\x18\x04 \x01(\rR\x04mark\"\x85\x02\n" +
 	"\x03Why\x12\x13\n" +
 	"\x0fWHY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tCOMMENTED\x10\x01\x12\v\n" +
 	"\aREPLIED\x10\x02\x12\r\n" +
 	"\tMENTIONED\x10\x03\x12\n" +
 	"\n" +
-	"\x06SEATED\x10\x04\x12\x0f\n" +
-	"\vTURNED_AWAY\x10\x05\x12\x0f\n" +
-	"\vRESCHEDULED\x10\x06\x12\x0e\n" +
-	"\n" +
-	"CALLED_OFF\x10\a\x12\f\n" +
+	"\x06SEATED\x10\x04\x12\x18\n" +
+	"\x14REMOVED_BY_ORGANISER\x10\x05\x12\x0f\n" +
+	"\vRESCHEDULED\x10\x06\x12\r\n" +
+	"\tCANCELLED\x10\a\x12\f\n" +
 	"\bTOMORROW\x10\b\x12\x0e\n" +
 	"\n" +
-	"IN_AN_HOUR\x10\t\x12\x11\n" +
-	"\rPLEA_ANSWERED\x10\x10\x12\v\n" +
-	"\aPLEADED\x10\x11\x12\x11\n" +
+	"IN_AN_HOUR\x10\t\x12\x13\n" +
+	"\x0fREMOVAL_DECIDED\x10\x10\x12\x15\n" +
+	"\x11REMOVAL_REQUESTED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\":}\x9a\xb5\x18y\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\ractivity_lifer\x02at\"\xb6\x02\n" +
-	"\rUnheededRings\x121\n" +
-	"\x05rings\x18\x01 \x03(\v2\x1b.kith.v1.UnheededRings.RingR\x05rings\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x90\x01\n" +
-	"\x04Ring\x12\x0e\n" +
+	"\tDISSOLVED\x10\":|\x9a\xb5\x18x\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xb8\x02\n" +
+	"\fUnseenAlerts\x123\n" +
+	"\x06alerts\x18\x01 \x03(\v2\x1b.kith.v1.UnseenAlerts.AlertR\x06alerts\x12\x17\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x91\x01\n" +
+	"\x05Alert\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
@@ -894,9 +893,9 @@ var file_actors_feature_notices_notices_proto_goTypes = []any{
 	(*NotifyOfPostResponse)(nil),     // 6: kith.v1.NotifyOfPostResponse
 	(*ActivityChanged)(nil),          // 7: kith.v1.ActivityChanged
 	(*PostNotice)(nil),               // 8: kith.v1.PostNotice
-	(*UnheededRings)(nil),            // 9: kith.v1.UnheededRings
+	(*UnseenAlerts)(nil),             // 9: kith.v1.UnseenAlerts
 	(*PostNotice_Cause)(nil),         // 10: kith.v1.PostNotice.Cause
-	(*UnheededRings_Ring)(nil),       // 11: kith.v1.UnheededRings.Ring
+	(*UnseenAlerts_Alert)(nil),       // 11: kith.v1.UnseenAlerts.Alert
 }
 var file_actors_feature_notices_notices_proto_depIdxs = []int32{
 	8,  // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
@@ -904,9 +903,9 @@ var file_actors_feature_notices_notices_proto_depIdxs = []int32{
 	8,  // 2: kith.v1.ActivityChanged.notice:type_name -> kith.v1.PostNotice
 	0,  // 3: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
 	10, // 4: kith.v1.PostNotice.causes:type_name -> kith.v1.PostNotice.Cause
-	11, // 5: kith.v1.UnheededRings.rings:type_name -> kith.v1.UnheededRings.Ring
+	11, // 5: kith.v1.UnseenAlerts.alerts:type_name -> kith.v1.UnseenAlerts.Alert
 	0,  // 6: kith.v1.PostNotice.Cause.why:type_name -> kith.v1.PostNotice.Why
-	0,  // 7: kith.v1.UnheededRings.Ring.why:type_name -> kith.v1.PostNotice.Why
+	0,  // 7: kith.v1.UnseenAlerts.Alert.why:type_name -> kith.v1.PostNotice.Why
 	1,  // 8: kith.v1.Notices.List:input_type -> kith.v1.ActivityRequest
 	3,  // 9: kith.v1.Notices.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
 	5,  // 10: kith.v1.Notices.Notify:input_type -> kith.v1.NotifyOfPostRequest

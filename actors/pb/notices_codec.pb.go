@@ -81,18 +81,18 @@ func (m *PostNotice_Cause) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *PostNotice_Cause) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *PostNotice_Cause) CloneVT() *PostNotice_Cause { return ProtoClone(m).(*PostNotice_Cause) }
 
-func (m *UnheededRings) SizeVT() int                                  { return ProtoSize(m) }
-func (m *UnheededRings) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *UnheededRings) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *UnheededRings) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *UnheededRings) CloneVT() *UnheededRings                      { return ProtoClone(m).(*UnheededRings) }
+func (m *UnseenAlerts) SizeVT() int                                  { return ProtoSize(m) }
+func (m *UnseenAlerts) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *UnseenAlerts) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *UnseenAlerts) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *UnseenAlerts) CloneVT() *UnseenAlerts                       { return ProtoClone(m).(*UnseenAlerts) }
 
-func (m *UnheededRings_Ring) SizeVT() int                { return ProtoSize(m) }
-func (m *UnheededRings_Ring) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnheededRings_Ring) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UnseenAlerts_Alert) SizeVT() int                { return ProtoSize(m) }
+func (m *UnseenAlerts_Alert) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UnseenAlerts_Alert) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnheededRings_Ring) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnheededRings_Ring) CloneVT() *UnheededRings_Ring {
-	return ProtoClone(m).(*UnheededRings_Ring)
+func (m *UnseenAlerts_Alert) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UnseenAlerts_Alert) CloneVT() *UnseenAlerts_Alert {
+	return ProtoClone(m).(*UnseenAlerts_Alert)
 }

@@ -331,58 +331,58 @@ func (Table_Part) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 0}
 }
 
-// Life determines when a row is deleted at the latest. Its feature may delete it earlier.
-type Table_Life int32
+// Retention determines when a row is deleted at the latest. Its feature may delete it earlier.
+type Table_Retention int32
 
 const (
-	Table_LIFE_UNSPECIFIED Table_Life = 0
-	Table_WITH_ENTITY      Table_Life = 1 // Together with the entity that the row belongs to.
-	Table_WITH_MESSAGE     Table_Life = 2 // Together with the message whose seq is in the key.
+	Table_RETENTION_UNSPECIFIED Table_Retention = 0
+	Table_WITH_ENTITY           Table_Retention = 1 // Together with the entity that the row belongs to.
+	Table_WITH_MESSAGE          Table_Retention = 2 // Together with the message whose seq is in the key.
 	// A time after it was written. The key begins with HOUR, so that old rows are deleted as one
 	// range.
-	Table_FOR_A_TIME Table_Life = 3
+	Table_FOR_A_TIME Table_Retention = 3
 )
 
-// Enum value maps for Table_Life.
+// Enum value maps for Table_Retention.
 var (
-	Table_Life_name = map[int32]string{
-		0: "LIFE_UNSPECIFIED",
+	Table_Retention_name = map[int32]string{
+		0: "RETENTION_UNSPECIFIED",
 		1: "WITH_ENTITY",
 		2: "WITH_MESSAGE",
 		3: "FOR_A_TIME",
 	}
-	Table_Life_value = map[string]int32{
-		"LIFE_UNSPECIFIED": 0,
-		"WITH_ENTITY":      1,
-		"WITH_MESSAGE":     2,
-		"FOR_A_TIME":       3,
+	Table_Retention_value = map[string]int32{
+		"RETENTION_UNSPECIFIED": 0,
+		"WITH_ENTITY":           1,
+		"WITH_MESSAGE":          2,
+		"FOR_A_TIME":            3,
 	}
 )
 
-func (x Table_Life) Enum() *Table_Life {
-	p := new(Table_Life)
+func (x Table_Retention) Enum() *Table_Retention {
+	p := new(Table_Retention)
 	*p = x
 	return p
 }
 
-func (x Table_Life) String() string {
+func (x Table_Retention) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Table_Life) Descriptor() protoreflect.EnumDescriptor {
+func (Table_Retention) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
 }
 
-func (Table_Life) Type() protoreflect.EnumType {
+func (Table_Retention) Type() protoreflect.EnumType {
 	return &file_actors_pb_options_proto_enumTypes[5]
 }
 
-func (x Table_Life) Number() protoreflect.EnumNumber {
+func (x Table_Retention) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Table_Life.Descriptor instead.
-func (Table_Life) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use Table_Retention.Descriptor instead.
+func (Table_Retention) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 1}
 }
 
@@ -432,16 +432,16 @@ type Op struct {
 	AsUser Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
 	// A small request makes the method fetch up to so much data. While it runs, that counts against the
 	// memory of its caller, so that only a few run before their cost is known.
-	BorrowsKib uint32 `protobuf:"varint,16,opt,name=borrows_kib,json=borrowsKib,proto3" json:"borrows_kib,omitempty"`
+	ReservesKib uint32 `protobuf:"varint,16,opt,name=reserves_kib,json=reservesKib,proto3" json:"reserves_kib,omitempty"`
 	// The command has no request_id, because its request could be guessed from the hash that is kept to
 	// recognise a retry. It must do no harm to run it twice.
-	Unnoted bool `protobuf:"varint,17,opt,name=unnoted,proto3" json:"unnoted,omitempty"`
+	NoRequestId bool `protobuf:"varint,17,opt,name=no_request_id,json=noRequestId,proto3" json:"no_request_id,omitempty"`
 	// The entity is the thread of a post, a CONVERSATION. `to` names the tribe or the page, and the field `seq` the
 	// post. The method must check whether the thread exists yet.
 	Thread bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
 	// The field of the request with a text that may be a username, where the reply shows whether somebody has it. Such
 	// requests have a limit of their own. Those with a cursor do not count, so they must not show it.
-	Guesses string `protobuf:"bytes,19,opt,name=guesses,proto3" json:"guesses,omitempty"`
+	UsernameField string `protobuf:"bytes,19,opt,name=username_field,json=usernameField,proto3" json:"username_field,omitempty"`
 	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
 	// any member adds to these, so that a ban does not wait behind them. As a timer, it waits while its entity has many undelivered tells.
 	Yields bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
@@ -586,16 +586,16 @@ func (x *Op) GetAsUser() Op_Scope {
 	return Op_SCOPE_UNSPECIFIED
 }
 
-func (x *Op) GetBorrowsKib() uint32 {
+func (x *Op) GetReservesKib() uint32 {
 	if x != nil {
-		return x.BorrowsKib
+		return x.ReservesKib
 	}
 	return 0
 }
 
-func (x *Op) GetUnnoted() bool {
+func (x *Op) GetNoRequestId() bool {
 	if x != nil {
-		return x.Unnoted
+		return x.NoRequestId
 	}
 	return false
 }
@@ -607,9 +607,9 @@ func (x *Op) GetThread() bool {
 	return false
 }
 
-func (x *Op) GetGuesses() string {
+func (x *Op) GetUsernameField() string {
 	if x != nil {
-		return x.Guesses
+		return x.UsernameField
 	}
 	return ""
 }
@@ -691,12 +691,12 @@ func (x *EventType) GetSince() uint32 {
 // Table describes the rows of a table: their keys, whose data they contain and how long they
 // are kept. The server does not start if a table lacks this description.
 type Table struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Key    []Table_Part           `protobuf:"varint,9,rep,packed,name=key,proto3,enum=kith.v1.Table_Part" json:"key,omitempty"` // Empty: the table has one row.
-	Names  []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`                            // Names of the key's parts, if their types do not explain them.
-	Life   Table_Life             `protobuf:"varint,11,opt,name=life,proto3,enum=kith.v1.Table_Life" json:"life,omitempty"`
-	Keep   string                 `protobuf:"bytes,12,opt,name=keep,proto3" json:"keep,omitempty"` // The policy key that sets this time.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Number    uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Key       []Table_Part           `protobuf:"varint,9,rep,packed,name=key,proto3,enum=kith.v1.Table_Part" json:"key,omitempty"` // Empty: the table has one row.
+	Names     []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`                            // Names of the key's parts, if their types do not explain them.
+	Retention Table_Retention        `protobuf:"varint,11,opt,name=retention,proto3,enum=kith.v1.Table_Retention" json:"retention,omitempty"`
+	Keep      string                 `protobuf:"bytes,12,opt,name=keep,proto3" json:"keep,omitempty"` // The policy key that sets this time.
 	// For tables with few rows for each entity: the field with the time, in Unix milliseconds, from
 	// which `keep` counts. Without `keep`, the row is deleted at this time. 0: it stays.
 	At string `protobuf:"bytes,14,opt,name=at,proto3" json:"at,omitempty"`
@@ -711,7 +711,7 @@ type Table struct {
 	Erase     Erase  `protobuf:"varint,6,opt,name=erase,proto3,enum=kith.v1.Erase" json:"erase,omitempty"`
 	// The table has a field `fixed64 stamp` with a number up to 15: the commit that last wrote
 	// the row. Queries can read it. A command reads 0 and must not change it.
-	Stamped       bool   `protobuf:"varint,7,opt,name=stamped,proto3" json:"stamped,omitempty"`
+	Revisioned    bool   `protobuf:"varint,7,opt,name=revisioned,proto3" json:"revisioned,omitempty"`
 	Since         uint32 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -768,11 +768,11 @@ func (x *Table) GetNames() []string {
 	return nil
 }
 
-func (x *Table) GetLife() Table_Life {
+func (x *Table) GetRetention() Table_Retention {
 	if x != nil {
-		return x.Life
+		return x.Retention
 	}
-	return Table_LIFE_UNSPECIFIED
+	return Table_RETENTION_UNSPECIFIED
 }
 
 func (x *Table) GetKeep() string {
@@ -824,9 +824,9 @@ func (x *Table) GetErase() Erase {
 	return Erase_ERASE_UNSPECIFIED
 }
 
-func (x *Table) GetStamped() bool {
+func (x *Table) GetRevisioned() bool {
 	if x != nil {
-		return x.Stamped
+		return x.Revisioned
 	}
 	return false
 }
@@ -962,7 +962,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\x98\x05\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb1\x05\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -979,12 +979,11 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\agateway\x18\f \x01(\bR\agateway\x12\x12\n" +
 	"\x04open\x18\r \x01(\bR\x04open\x12.\n" +
 	"\tas_tenant\x18\x0e \x01(\x0e2\x11.kith.v1.Op.ScopeR\basTenant\x12*\n" +
-	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\x12\x1f\n" +
-	"\vborrows_kib\x18\x10 \x01(\rR\n" +
-	"borrowsKib\x12\x18\n" +
-	"\aunnoted\x18\x11 \x01(\bR\aunnoted\x12\x16\n" +
-	"\x06thread\x18\x12 \x01(\bR\x06thread\x12\x18\n" +
-	"\aguesses\x18\x13 \x01(\tR\aguesses\x12\x16\n" +
+	"\aas_user\x18\x0f \x01(\x0e2\x11.kith.v1.Op.ScopeR\x06asUser\x12!\n" +
+	"\freserves_kib\x18\x10 \x01(\rR\vreservesKib\x12\"\n" +
+	"\rno_request_id\x18\x11 \x01(\bR\vnoRequestId\x12\x16\n" +
+	"\x06thread\x18\x12 \x01(\bR\x06thread\x12%\n" +
+	"\x0eusername_field\x18\x13 \x01(\tR\rusernameField\x12\x16\n" +
 	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
 	"\bsearches\x18\x15 \x01(\bR\bsearches\"e\n" +
 	"\x05Scope\x12\x15\n" +
@@ -999,21 +998,23 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\tEventType\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12$\n" +
 	"\x05class\x18\x02 \x01(\x0e2\x0e.kith.v1.ClassR\x05class\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\rR\x05since\"\xd5\x04\n" +
+	"\x05since\x18\x03 \x01(\rR\x05since\"\xf4\x04\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12%\n" +
 	"\x03key\x18\t \x03(\x0e2\x13.kith.v1.Table.PartR\x03key\x12\x14\n" +
 	"\x05names\x18\n" +
-	" \x03(\tR\x05names\x12'\n" +
-	"\x04life\x18\v \x01(\x0e2\x13.kith.v1.Table.LifeR\x04life\x12\x12\n" +
+	" \x03(\tR\x05names\x126\n" +
+	"\tretention\x18\v \x01(\x0e2\x18.kith.v1.Table.RetentionR\tretention\x12\x12\n" +
 	"\x04keep\x18\f \x01(\tR\x04keep\x12\x0e\n" +
 	"\x02at\x18\x0e \x01(\tR\x02at\x12\x16\n" +
 	"\x06person\x18\r \x01(\tR\x06person\x12\x1c\n" +
 	"\tsubmitted\x18\x14 \x01(\bR\tsubmitted\x12\x18\n" +
 	"\apurpose\x18\x03 \x01(\tR\apurpose\x12\x16\n" +
 	"\x06export\x18\x05 \x01(\tR\x06export\x12$\n" +
-	"\x05erase\x18\x06 \x01(\x0e2\x0e.kith.v1.EraseR\x05erase\x12\x18\n" +
-	"\astamped\x18\a \x01(\bR\astamped\x12\x14\n" +
+	"\x05erase\x18\x06 \x01(\x0e2\x0e.kith.v1.EraseR\x05erase\x12\x1e\n" +
+	"\n" +
+	"revisioned\x18\a \x01(\bR\n" +
+	"revisioned\x12\x14\n" +
 	"\x05since\x18\b \x01(\rR\x05since\"\x8e\x01\n" +
 	"\x04Part\x12\x14\n" +
 	"\x10PART_UNSPECIFIED\x10\x00\x12\a\n" +
@@ -1030,9 +1031,9 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
 	"\x06ENTITY\x10\t\x12\b\n" +
 	"\x04REST\x10\n" +
-	"\"O\n" +
-	"\x04Life\x12\x14\n" +
-	"\x10LIFE_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\"Y\n" +
+	"\tRetention\x12\x19\n" +
+	"\x15RETENTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vWITH_ENTITY\x10\x01\x12\x10\n" +
 	"\fWITH_MESSAGE\x10\x02\x12\x0e\n" +
 	"\n" +
@@ -1086,7 +1087,7 @@ var file_actors_pb_options_proto_goTypes = []any{
 	(Erase)(0),                            // 2: kith.v1.Erase
 	(Op_Scope)(0),                         // 3: kith.v1.Op.Scope
 	(Table_Part)(0),                       // 4: kith.v1.Table.Part
-	(Table_Life)(0),                       // 5: kith.v1.Table.Life
+	(Table_Retention)(0),                  // 5: kith.v1.Table.Retention
 	(*Op)(nil),                            // 6: kith.v1.Op
 	(*EventType)(nil),                     // 7: kith.v1.EventType
 	(*Table)(nil),                         // 8: kith.v1.Table
@@ -1102,7 +1103,7 @@ var file_actors_pb_options_proto_depIdxs = []int32{
 	3,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
 	1,  // 3: kith.v1.EventType.class:type_name -> kith.v1.Class
 	4,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	5,  // 5: kith.v1.Table.life:type_name -> kith.v1.Table.Life
+	5,  // 5: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
 	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
 	9,  // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
 	10, // 8: kith.v1.op:extendee -> google.protobuf.MethodOptions

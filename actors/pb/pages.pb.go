@@ -453,7 +453,7 @@ func (x *ListFollowRequestsRequest) GetLimit() uint32 {
 
 type ListFollowRequestsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*AskingFollower      `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
+	People        []*PendingFollower     `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -489,7 +489,7 @@ func (*ListFollowRequestsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *ListFollowRequestsResponse) GetPeople() []*AskingFollower {
+func (x *ListFollowRequestsResponse) GetPeople() []*PendingFollower {
 	if x != nil {
 		return x.People
 	}
@@ -1007,29 +1007,29 @@ func (x *ListFollowedResponse) GetCursor() string {
 	return ""
 }
 
-type ApproachPageRequest struct {
+type CheckPageAccessRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in FollowRequest.
-	Shuts          uint32                 `protobuf:"varint,3,opt,name=shuts,proto3" json:"shuts,omitempty"`                                         // Of the page that asks. It makes a question from before a block another one.
+	Generation     uint32                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`                               // Of the page that asks. It makes a question from before a block another one.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ApproachPageRequest) Reset() {
-	*x = ApproachPageRequest{}
+func (x *CheckPageAccessRequest) Reset() {
+	*x = CheckPageAccessRequest{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApproachPageRequest) String() string {
+func (x *CheckPageAccessRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApproachPageRequest) ProtoMessage() {}
+func (*CheckPageAccessRequest) ProtoMessage() {}
 
-func (x *ApproachPageRequest) ProtoReflect() protoreflect.Message {
+func (x *CheckPageAccessRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1041,33 +1041,33 @@ func (x *ApproachPageRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApproachPageRequest.ProtoReflect.Descriptor instead.
-func (*ApproachPageRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckPageAccessRequest.ProtoReflect.Descriptor instead.
+func (*CheckPageAccessRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *ApproachPageRequest) GetUserId() string {
+func (x *CheckPageAccessRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *ApproachPageRequest) GetConversationId() uint64 {
+func (x *CheckPageAccessRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *ApproachPageRequest) GetShuts() uint32 {
+func (x *CheckPageAccessRequest) GetGeneration() uint32 {
 	if x != nil {
-		return x.Shuts
+		return x.Generation
 	}
 	return 0
 }
 
-type ApproachPageResponse struct {
+type CheckPageAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"` // The caller may follow the person at once.
 	Asks          bool                   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`       // The person receives a request. Neither: they hear nothing.
@@ -1077,20 +1077,20 @@ type ApproachPageResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ApproachPageResponse) Reset() {
-	*x = ApproachPageResponse{}
+func (x *CheckPageAccessResponse) Reset() {
+	*x = CheckPageAccessResponse{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApproachPageResponse) String() string {
+func (x *CheckPageAccessResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApproachPageResponse) ProtoMessage() {}
+func (*CheckPageAccessResponse) ProtoMessage() {}
 
-func (x *ApproachPageResponse) ProtoReflect() protoreflect.Message {
+func (x *CheckPageAccessResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1102,60 +1102,60 @@ func (x *ApproachPageResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApproachPageResponse.ProtoReflect.Descriptor instead.
-func (*ApproachPageResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckPageAccessResponse.ProtoReflect.Descriptor instead.
+func (*CheckPageAccessResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *ApproachPageResponse) GetFollows() bool {
+func (x *CheckPageAccessResponse) GetFollows() bool {
 	if x != nil {
 		return x.Follows
 	}
 	return false
 }
 
-func (x *ApproachPageResponse) GetAsks() bool {
+func (x *CheckPageAccessResponse) GetAsks() bool {
 	if x != nil {
 		return x.Asks
 	}
 	return false
 }
 
-func (x *ApproachPageResponse) GetSees() bool {
+func (x *CheckPageAccessResponse) GetSees() bool {
 	if x != nil {
 		return x.Sees
 	}
 	return false
 }
 
-func (x *ApproachPageResponse) GetAvoids() bool {
+func (x *CheckPageAccessResponse) GetAvoids() bool {
 	if x != nil {
 		return x.Avoids
 	}
 	return false
 }
 
-type ShowsFollowsRequest struct {
+type MaySeeFollowsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShowsFollowsRequest) Reset() {
-	*x = ShowsFollowsRequest{}
+func (x *MaySeeFollowsRequest) Reset() {
+	*x = MaySeeFollowsRequest{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShowsFollowsRequest) String() string {
+func (x *MaySeeFollowsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShowsFollowsRequest) ProtoMessage() {}
+func (*MaySeeFollowsRequest) ProtoMessage() {}
 
-func (x *ShowsFollowsRequest) ProtoReflect() protoreflect.Message {
+func (x *MaySeeFollowsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1167,39 +1167,39 @@ func (x *ShowsFollowsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShowsFollowsRequest.ProtoReflect.Descriptor instead.
-func (*ShowsFollowsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MaySeeFollowsRequest.ProtoReflect.Descriptor instead.
+func (*MaySeeFollowsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *ShowsFollowsRequest) GetUserId() string {
+func (x *MaySeeFollowsRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type ShowsFollowsResponse struct {
+type MaySeeFollowsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShowsFollowsResponse) Reset() {
-	*x = ShowsFollowsResponse{}
+func (x *MaySeeFollowsResponse) Reset() {
+	*x = MaySeeFollowsResponse{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShowsFollowsResponse) String() string {
+func (x *MaySeeFollowsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShowsFollowsResponse) ProtoMessage() {}
+func (*MaySeeFollowsResponse) ProtoMessage() {}
 
-func (x *ShowsFollowsResponse) ProtoReflect() protoreflect.Message {
+func (x *MaySeeFollowsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1211,39 +1211,39 @@ func (x *ShowsFollowsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShowsFollowsResponse.ProtoReflect.Descriptor instead.
-func (*ShowsFollowsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MaySeeFollowsResponse.ProtoReflect.Descriptor instead.
+func (*MaySeeFollowsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *ShowsFollowsResponse) GetYes() bool {
+func (x *MaySeeFollowsResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type AvoidsRequest struct {
+type HasBlockedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AvoidsRequest) Reset() {
-	*x = AvoidsRequest{}
+func (x *HasBlockedRequest) Reset() {
+	*x = HasBlockedRequest{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AvoidsRequest) String() string {
+func (x *HasBlockedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AvoidsRequest) ProtoMessage() {}
+func (*HasBlockedRequest) ProtoMessage() {}
 
-func (x *AvoidsRequest) ProtoReflect() protoreflect.Message {
+func (x *HasBlockedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1255,39 +1255,39 @@ func (x *AvoidsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AvoidsRequest.ProtoReflect.Descriptor instead.
-func (*AvoidsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use HasBlockedRequest.ProtoReflect.Descriptor instead.
+func (*HasBlockedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *AvoidsRequest) GetUserId() string {
+func (x *HasBlockedRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type AvoidsResponse struct {
+type HasBlockedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AvoidsResponse) Reset() {
-	*x = AvoidsResponse{}
+func (x *HasBlockedResponse) Reset() {
+	*x = HasBlockedResponse{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AvoidsResponse) String() string {
+func (x *HasBlockedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AvoidsResponse) ProtoMessage() {}
+func (*HasBlockedResponse) ProtoMessage() {}
 
-func (x *AvoidsResponse) ProtoReflect() protoreflect.Message {
+func (x *HasBlockedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1299,19 +1299,19 @@ func (x *AvoidsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AvoidsResponse.ProtoReflect.Descriptor instead.
-func (*AvoidsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use HasBlockedResponse.ProtoReflect.Descriptor instead.
+func (*HasBlockedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *AvoidsResponse) GetYes() bool {
+func (x *HasBlockedResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type LeadToPageRequest struct {
+type LinkPageRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1319,20 +1319,20 @@ type LeadToPageRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *LeadToPageRequest) Reset() {
-	*x = LeadToPageRequest{}
+func (x *LinkPageRequest) Reset() {
+	*x = LinkPageRequest{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeadToPageRequest) String() string {
+func (x *LinkPageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeadToPageRequest) ProtoMessage() {}
+func (*LinkPageRequest) ProtoMessage() {}
 
-func (x *LeadToPageRequest) ProtoReflect() protoreflect.Message {
+func (x *LinkPageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1344,45 +1344,45 @@ func (x *LeadToPageRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeadToPageRequest.ProtoReflect.Descriptor instead.
-func (*LeadToPageRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use LinkPageRequest.ProtoReflect.Descriptor instead.
+func (*LinkPageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{26}
 }
 
-func (x *LeadToPageRequest) GetUserId() string {
+func (x *LinkPageRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *LeadToPageRequest) GetConversationId() uint64 {
+func (x *LinkPageRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type LeadToPageResponse struct {
+type LinkPageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LeadToPageResponse) Reset() {
-	*x = LeadToPageResponse{}
+func (x *LinkPageResponse) Reset() {
+	*x = LinkPageResponse{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LeadToPageResponse) String() string {
+func (x *LinkPageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LeadToPageResponse) ProtoMessage() {}
+func (*LinkPageResponse) ProtoMessage() {}
 
-func (x *LeadToPageResponse) ProtoReflect() protoreflect.Message {
+func (x *LinkPageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1394,12 +1394,12 @@ func (x *LeadToPageResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LeadToPageResponse.ProtoReflect.Descriptor instead.
-func (*LeadToPageResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use LinkPageResponse.ProtoReflect.Descriptor instead.
+func (*LinkPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{27}
 }
 
-type ShutPageRequest struct {
+type ApplyPageBlockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Owner         string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The other person.
@@ -1407,20 +1407,20 @@ type ShutPageRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShutPageRequest) Reset() {
-	*x = ShutPageRequest{}
+func (x *ApplyPageBlockRequest) Reset() {
+	*x = ApplyPageBlockRequest{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShutPageRequest) String() string {
+func (x *ApplyPageBlockRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShutPageRequest) ProtoMessage() {}
+func (*ApplyPageBlockRequest) ProtoMessage() {}
 
-func (x *ShutPageRequest) ProtoReflect() protoreflect.Message {
+func (x *ApplyPageBlockRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1432,45 +1432,45 @@ func (x *ShutPageRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShutPageRequest.ProtoReflect.Descriptor instead.
-func (*ShutPageRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyPageBlockRequest.ProtoReflect.Descriptor instead.
+func (*ApplyPageBlockRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *ShutPageRequest) GetOwner() string {
+func (x *ApplyPageBlockRequest) GetOwner() string {
 	if x != nil {
 		return x.Owner
 	}
 	return ""
 }
 
-func (x *ShutPageRequest) GetUserId() string {
+func (x *ApplyPageBlockRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type ShutPageResponse struct {
+type ApplyPageBlockResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShutPageResponse) Reset() {
-	*x = ShutPageResponse{}
+func (x *ApplyPageBlockResponse) Reset() {
+	*x = ApplyPageBlockResponse{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShutPageResponse) String() string {
+func (x *ApplyPageBlockResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShutPageResponse) ProtoMessage() {}
+func (*ApplyPageBlockResponse) ProtoMessage() {}
 
-func (x *ShutPageResponse) ProtoReflect() protoreflect.Message {
+func (x *ApplyPageBlockResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1482,8 +1482,8 @@ func (x *ShutPageResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShutPageResponse.ProtoReflect.Descriptor instead.
-func (*ShutPageResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyPageBlockResponse.ProtoReflect.Descriptor instead.
+func (*ApplyPageBlockResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{29}
 }
 
@@ -1914,9 +1914,9 @@ func (x *FollowersChanged) GetRequests() uint32 {
 	return 0
 }
 
-// An AskingFollower is somebody who waits for the owner of the page to accept them. It is not in their
+// A PendingFollower is somebody who waits for the owner of the page to accept them. It is not in their
 // copy, because it exists only while the owner hears of the request.
-type AskingFollower struct {
+type PendingFollower struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
@@ -1924,20 +1924,20 @@ type AskingFollower struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AskingFollower) Reset() {
-	*x = AskingFollower{}
+func (x *PendingFollower) Reset() {
+	*x = PendingFollower{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AskingFollower) String() string {
+func (x *PendingFollower) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AskingFollower) ProtoMessage() {}
+func (*PendingFollower) ProtoMessage() {}
 
-func (x *AskingFollower) ProtoReflect() protoreflect.Message {
+func (x *PendingFollower) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1949,27 +1949,27 @@ func (x *AskingFollower) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AskingFollower.ProtoReflect.Descriptor instead.
-func (*AskingFollower) Descriptor() ([]byte, []int) {
+// Deprecated: Use PendingFollower.ProtoReflect.Descriptor instead.
+func (*PendingFollower) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
-func (x *AskingFollower) GetUserId() string {
+func (x *PendingFollower) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *AskingFollower) GetAt() int64 {
+func (x *PendingFollower) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-// A PageDoor has what became of somebody who wants to follow the owner of the page.
-type PageDoor struct {
+// A PageAccess has what became of somebody who wants to follow the owner of the page.
+type PageAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Asked         bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"`     // They have sent a request.
 	Quiet         bool                   `protobuf:"varint,2,opt,name=quiet,proto3" json:"quiet,omitempty"`     // The owner does not hear of the request, or has declined it.
@@ -1978,20 +1978,20 @@ type PageDoor struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PageDoor) Reset() {
-	*x = PageDoor{}
+func (x *PageAccess) Reset() {
+	*x = PageAccess{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PageDoor) String() string {
+func (x *PageAccess) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PageDoor) ProtoMessage() {}
+func (*PageAccess) ProtoMessage() {}
 
-func (x *PageDoor) ProtoReflect() protoreflect.Message {
+func (x *PageAccess) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2003,54 +2003,54 @@ func (x *PageDoor) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PageDoor.ProtoReflect.Descriptor instead.
-func (*PageDoor) Descriptor() ([]byte, []int) {
+// Deprecated: Use PageAccess.ProtoReflect.Descriptor instead.
+func (*PageAccess) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
 }
 
-func (x *PageDoor) GetAsked() bool {
+func (x *PageAccess) GetAsked() bool {
 	if x != nil {
 		return x.Asked
 	}
 	return false
 }
 
-func (x *PageDoor) GetQuiet() bool {
+func (x *PageAccess) GetQuiet() bool {
 	if x != nil {
 		return x.Quiet
 	}
 	return false
 }
 
-func (x *PageDoor) GetRefused() bool {
+func (x *PageAccess) GetRefused() bool {
 	if x != nil {
 		return x.Refused
 	}
 	return false
 }
 
-// PageShuts counts how often the owner of a page and somebody else were parted by a block.
-type PageShuts struct {
+// PageBlockCount counts how often the owner of a page and somebody else were parted by a block.
+type PageBlockCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PageShuts) Reset() {
-	*x = PageShuts{}
+func (x *PageBlockCount) Reset() {
+	*x = PageBlockCount{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PageShuts) String() string {
+func (x *PageBlockCount) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PageShuts) ProtoMessage() {}
+func (*PageBlockCount) ProtoMessage() {}
 
-func (x *PageShuts) ProtoReflect() protoreflect.Message {
+func (x *PageBlockCount) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2062,40 +2062,40 @@ func (x *PageShuts) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PageShuts.ProtoReflect.Descriptor instead.
-func (*PageShuts) Descriptor() ([]byte, []int) {
+// Deprecated: Use PageBlockCount.ProtoReflect.Descriptor instead.
+func (*PageBlockCount) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
 }
 
-func (x *PageShuts) GetCount() uint32 {
+func (x *PageBlockCount) GetCount() uint32 {
 	if x != nil {
 		return x.Count
 	}
 	return 0
 }
 
-// A Followed person is somebody whose page the user follows.
-type Followed struct {
+// A FollowedPerson person is somebody whose page the user follows.
+type FollowedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Followed) Reset() {
-	*x = Followed{}
+func (x *FollowedPerson) Reset() {
+	*x = FollowedPerson{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Followed) String() string {
+func (x *FollowedPerson) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Followed) ProtoMessage() {}
+func (*FollowedPerson) ProtoMessage() {}
 
-func (x *Followed) ProtoReflect() protoreflect.Message {
+func (x *FollowedPerson) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2107,20 +2107,20 @@ func (x *Followed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Followed.ProtoReflect.Descriptor instead.
-func (*Followed) Descriptor() ([]byte, []int) {
+// Deprecated: Use FollowedPerson.ProtoReflect.Descriptor instead.
+func (*FollowedPerson) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{43}
 }
 
-func (x *Followed) GetUserId() string {
+func (x *FollowedPerson) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-// Follows has the numbers that the user's card shows.
-type Follows struct {
+// FollowCounts has the numbers that the user's card shows.
+type FollowCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Followers     uint32                 `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"`
 	Requests      uint32                 `protobuf:"varint,2,opt,name=requests,proto3" json:"requests,omitempty"` // From people who want to follow the user.
@@ -2129,20 +2129,20 @@ type Follows struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Follows) Reset() {
-	*x = Follows{}
+func (x *FollowCounts) Reset() {
+	*x = FollowCounts{}
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Follows) String() string {
+func (x *FollowCounts) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Follows) ProtoMessage() {}
+func (*FollowCounts) ProtoMessage() {}
 
-func (x *Follows) ProtoReflect() protoreflect.Message {
+func (x *FollowCounts) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2154,26 +2154,26 @@ func (x *Follows) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Follows.ProtoReflect.Descriptor instead.
-func (*Follows) Descriptor() ([]byte, []int) {
+// Deprecated: Use FollowCounts.ProtoReflect.Descriptor instead.
+func (*FollowCounts) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{44}
 }
 
-func (x *Follows) GetFollowers() uint32 {
+func (x *FollowCounts) GetFollowers() uint32 {
 	if x != nil {
 		return x.Followers
 	}
 	return 0
 }
 
-func (x *Follows) GetRequests() uint32 {
+func (x *FollowCounts) GetRequests() uint32 {
 	if x != nil {
 		return x.Requests
 	}
 	return 0
 }
 
-func (x *Follows) GetFollowed() uint32 {
+func (x *FollowCounts) GetFollowed() uint32 {
 	if x != nil {
 		return x.Followed
 	}
@@ -2209,9 +2209,9 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x10UnfollowResponse\"I\n" +
 	"\x19ListFollowRequestsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"e\n" +
-	"\x1aListFollowRequestsResponse\x12/\n" +
-	"\x06people\x18\x01 \x03(\v2\x17.kith.v1.AskingFollowerR\x06people\x12\x16\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"f\n" +
+	"\x1aListFollowRequestsResponse\x120\n" +
+	"\x06people\x18\x01 \x03(\v2\x18.kith.v1.PendingFollowerR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"O\n" +
 	"\x15AcceptFollowerRequest\x12\x1d\n" +
 	"\n" +
@@ -2243,32 +2243,34 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\"I\n" +
 	"\x14ListFollowedResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"m\n" +
-	"\x13ApproachPageRequest\x12\x17\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"z\n" +
+	"\x16CheckPageAccessRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x14\n" +
-	"\x05shuts\x18\x03 \x01(\rR\x05shuts\"p\n" +
-	"\x14ApproachPageResponse\x12\x18\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x03 \x01(\rR\n" +
+	"generation\"s\n" +
+	"\x17CheckPageAccessResponse\x12\x18\n" +
 	"\afollows\x18\x01 \x01(\bR\afollows\x12\x12\n" +
 	"\x04asks\x18\x02 \x01(\bR\x04asks\x12\x12\n" +
 	"\x04sees\x18\x03 \x01(\bR\x04sees\x12\x16\n" +
-	"\x06avoids\x18\x04 \x01(\bR\x06avoids\".\n" +
-	"\x13ShowsFollowsRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"(\n" +
-	"\x14ShowsFollowsResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"(\n" +
-	"\rAvoidsRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\"\n" +
-	"\x0eAvoidsResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"U\n" +
-	"\x11LeadToPageRequest\x12\x17\n" +
+	"\x06avoids\x18\x04 \x01(\bR\x06avoids\"/\n" +
+	"\x14MaySeeFollowsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\")\n" +
+	"\x15MaySeeFollowsResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\",\n" +
+	"\x11HasBlockedRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"&\n" +
+	"\x12HasBlockedResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"S\n" +
+	"\x0fLinkPageRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x14\n" +
-	"\x12LeadToPageResponse\"@\n" +
-	"\x0fShutPageRequest\x12\x14\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x12\n" +
+	"\x10LinkPageResponse\"F\n" +
+	"\x15ApplyPageBlockRequest\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x12\n" +
-	"\x10ShutPageResponse\"N\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x18\n" +
+	"\x16ApplyPageBlockResponse\"N\n" +
 	"\x16ReviewFollowersRequest\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\bR\tfollowers\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x19\n" +
@@ -2287,22 +2289,23 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x80\x03\x10\x02\x18\x01\"Y\n" +
 	"\x10FollowersChanged\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
-	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"\x80\x01\n" +
-	"\x0eAskingFollower\x12\x17\n" +
+	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"\x81\x01\n" +
+	"\x0fPendingFollower\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:E\x9a\xb5\x18A\b\xf0\x01\x1a3to tell somebody that the user wants to follow them0\x01@\x01J\x01\x03X\x01\"\xb4\x01\n" +
-	"\bPageDoor\x12\x14\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:E\x9a\xb5\x18A\b\xf0\x01\x1a3to tell somebody that the user wants to follow them0\x01@\x01J\x01\x03X\x01\"\xb8\x01\n" +
+	"\n" +
+	"PageAccess\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x1a\n" +
 	"\x05quiet\x18\x02 \x01(\bB\x04\xb0\xb5\x18\x01R\x05quiet\x12\x1e\n" +
-	"\arefused\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\arefused:V\x9a\xb5\x18R\b\xf1\x01\x1a+to let people follow only those who want it*\x17conversations/<id>/door0\x01@\x01J\x01\x03X\x01\"o\n" +
-	"\tPageShuts\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\rR\x05count:L\x9a\xb5\x18H\b\xf4\x01\x1a=to notice a block of somebody who is about to follow the user0\x03@\x01X\x01\"e\n" +
-	"\bFollowed\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:@\x9a\xb5\x18<\b\xf2\x01\x1a\x1dto list whom the user follows*\x0fpeople/followed0\x01@\x01J\x01\x04X\x01\"\xc6\x01\n" +
-	"\aFollows\x12\x1c\n" +
+	"\arefused\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\arefused:X\x9a\xb5\x18T\b\xf1\x01\x1a+to let people follow only those who want it*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"t\n" +
+	"\x0ePageBlockCount\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\rR\x05count:L\x9a\xb5\x18H\b\xf4\x01\x1a=to notice a block of somebody who is about to follow the user0\x03@\x01X\x01\"k\n" +
+	"\x0eFollowedPerson\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:@\x9a\xb5\x18<\b\xf2\x01\x1a\x1dto list whom the user follows*\x0fpeople/followed0\x01@\x01J\x01\x04X\x01\"\xcb\x01\n" +
+	"\fFollowCounts\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\x98\r\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\xc5\r\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
@@ -2315,13 +2318,15 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\aDecline\x12\x1f.kith.v1.DeclineFollowerRequest\x1a .kith.v1.DeclineFollowerResponse\"\f\x8a\xb5\x18\b\b\x020\x01@\x01X\x01\x12W\n" +
 	"\x06Remove\x12\x1e.kith.v1.RemoveFollowerRequest\x1a\x1f.kith.v1.RemoveFollowerResponse\"\f\x8a\xb5\x18\b\b\x020\x01@\x01X\x01\x12b\n" +
 	"\tFollowers\x12\x1d.kith.v1.ListFollowersRequest\x1a\x1e.kith.v1.ListFollowersResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12]\n" +
-	"\bFollowed\x12\x1c.kith.v1.ListFollowedRequest\x1a\x1d.kith.v1.ListFollowedResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12_\n" +
-	"\bApproach\x12\x1c.kith.v1.ApproachPageRequest\x1a\x1d.kith.v1.ApproachPageResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
-	"\x06Avoids\x12\x16.kith.v1.AvoidsRequest\x1a\x17.kith.v1.AvoidsResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
-	"\x05Shows\x12\x1c.kith.v1.ShowsFollowsRequest\x1a\x1d.kith.v1.ShowsFollowsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12K\n" +
-	"\x04Lead\x12\x1a.kith.v1.LeadToPageRequest\x1a\x1b.kith.v1.LeadToPageResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
-	"\x04Shut\x12\x18.kith.v1.ShutPageRequest\x1a\x19.kith.v1.ShutPageResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12`\n" +
+	"\bFollowed\x12\x1c.kith.v1.ListFollowedRequest\x1a\x1d.kith.v1.ListFollowedResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12h\n" +
+	"\vCheckAccess\x12\x1f.kith.v1.CheckPageAccessRequest\x1a .kith.v1.CheckPageAccessResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\n" +
+	"HasBlocked\x12\x1a.kith.v1.HasBlockedRequest\x1a\x1b.kith.v1.HasBlockedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12f\n" +
+	"\rMaySeeFollows\x12\x1d.kith.v1.MaySeeFollowsRequest\x1a\x1e.kith.v1.MaySeeFollowsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12G\n" +
+	"\x04Link\x12\x18.kith.v1.LinkPageRequest\x1a\x19.kith.v1.LinkPageResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
+	"\n" +
+	"ApplyBlock\x12\x1e.kith.v1.ApplyPageBlockRequest\x1a\x1f.kith.v1.ApplyPageBlockResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12`\n" +
 	"\x0fReviewFollowers\x12\x1f.kith.v1.ReviewFollowersRequest\x1a .kith.v1.ReviewFollowersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12]\n" +
 	"\x0eReviewFollowed\x12\x1e.kith.v1.ReviewFollowedRequest\x1a\x1f.kith.v1.ReviewFollowedResponse\"\n" +
@@ -2365,16 +2370,16 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*ListFollowersResponse)(nil),      // 17: kith.v1.ListFollowersResponse
 	(*ListFollowedRequest)(nil),        // 18: kith.v1.ListFollowedRequest
 	(*ListFollowedResponse)(nil),       // 19: kith.v1.ListFollowedResponse
-	(*ApproachPageRequest)(nil),        // 20: kith.v1.ApproachPageRequest
-	(*ApproachPageResponse)(nil),       // 21: kith.v1.ApproachPageResponse
-	(*ShowsFollowsRequest)(nil),        // 22: kith.v1.ShowsFollowsRequest
-	(*ShowsFollowsResponse)(nil),       // 23: kith.v1.ShowsFollowsResponse
-	(*AvoidsRequest)(nil),              // 24: kith.v1.AvoidsRequest
-	(*AvoidsResponse)(nil),             // 25: kith.v1.AvoidsResponse
-	(*LeadToPageRequest)(nil),          // 26: kith.v1.LeadToPageRequest
-	(*LeadToPageResponse)(nil),         // 27: kith.v1.LeadToPageResponse
-	(*ShutPageRequest)(nil),            // 28: kith.v1.ShutPageRequest
-	(*ShutPageResponse)(nil),           // 29: kith.v1.ShutPageResponse
+	(*CheckPageAccessRequest)(nil),     // 20: kith.v1.CheckPageAccessRequest
+	(*CheckPageAccessResponse)(nil),    // 21: kith.v1.CheckPageAccessResponse
+	(*MaySeeFollowsRequest)(nil),       // 22: kith.v1.MaySeeFollowsRequest
+	(*MaySeeFollowsResponse)(nil),      // 23: kith.v1.MaySeeFollowsResponse
+	(*HasBlockedRequest)(nil),          // 24: kith.v1.HasBlockedRequest
+	(*HasBlockedResponse)(nil),         // 25: kith.v1.HasBlockedResponse
+	(*LinkPageRequest)(nil),            // 26: kith.v1.LinkPageRequest
+	(*LinkPageResponse)(nil),           // 27: kith.v1.LinkPageResponse
+	(*ApplyPageBlockRequest)(nil),      // 28: kith.v1.ApplyPageBlockRequest
+	(*ApplyPageBlockResponse)(nil),     // 29: kith.v1.ApplyPageBlockResponse
 	(*ReviewFollowersRequest)(nil),     // 30: kith.v1.ReviewFollowersRequest
 	(*ReviewFollowersResponse)(nil),    // 31: kith.v1.ReviewFollowersResponse
 	(*ReviewFollowedRequest)(nil),      // 32: kith.v1.ReviewFollowedRequest
@@ -2385,14 +2390,14 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*FollowersCountedResponse)(nil),   // 37: kith.v1.FollowersCountedResponse
 	(*PageOpened)(nil),                 // 38: kith.v1.PageOpened
 	(*FollowersChanged)(nil),           // 39: kith.v1.FollowersChanged
-	(*AskingFollower)(nil),             // 40: kith.v1.AskingFollower
-	(*PageDoor)(nil),                   // 41: kith.v1.PageDoor
-	(*PageShuts)(nil),                  // 42: kith.v1.PageShuts
-	(*Followed)(nil),                   // 43: kith.v1.Followed
-	(*Follows)(nil),                    // 44: kith.v1.Follows
+	(*PendingFollower)(nil),            // 40: kith.v1.PendingFollower
+	(*PageAccess)(nil),                 // 41: kith.v1.PageAccess
+	(*PageBlockCount)(nil),             // 42: kith.v1.PageBlockCount
+	(*FollowedPerson)(nil),             // 43: kith.v1.FollowedPerson
+	(*FollowCounts)(nil),               // 44: kith.v1.FollowCounts
 }
 var file_actors_feature_pages_pages_proto_depIdxs = []int32{
-	40, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.AskingFollower
+	40, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.PendingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
 	4,  // 3: kith.v1.Pages.Follow:input_type -> kith.v1.FollowRequest
@@ -2403,11 +2408,11 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	14, // 8: kith.v1.Pages.Remove:input_type -> kith.v1.RemoveFollowerRequest
 	16, // 9: kith.v1.Pages.Followers:input_type -> kith.v1.ListFollowersRequest
 	18, // 10: kith.v1.Pages.Followed:input_type -> kith.v1.ListFollowedRequest
-	20, // 11: kith.v1.Pages.Approach:input_type -> kith.v1.ApproachPageRequest
-	24, // 12: kith.v1.Pages.Avoids:input_type -> kith.v1.AvoidsRequest
-	22, // 13: kith.v1.Pages.Shows:input_type -> kith.v1.ShowsFollowsRequest
-	26, // 14: kith.v1.Pages.Lead:input_type -> kith.v1.LeadToPageRequest
-	28, // 15: kith.v1.Pages.Shut:input_type -> kith.v1.ShutPageRequest
+	20, // 11: kith.v1.Pages.CheckAccess:input_type -> kith.v1.CheckPageAccessRequest
+	24, // 12: kith.v1.Pages.HasBlocked:input_type -> kith.v1.HasBlockedRequest
+	22, // 13: kith.v1.Pages.MaySeeFollows:input_type -> kith.v1.MaySeeFollowsRequest
+	26, // 14: kith.v1.Pages.Link:input_type -> kith.v1.LinkPageRequest
+	28, // 15: kith.v1.Pages.ApplyBlock:input_type -> kith.v1.ApplyPageBlockRequest
 	30, // 16: kith.v1.Pages.ReviewFollowers:input_type -> kith.v1.ReviewFollowersRequest
 	32, // 17: kith.v1.Pages.ReviewFollowed:input_type -> kith.v1.ReviewFollowedRequest
 	34, // 18: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
@@ -2422,11 +2427,11 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	15, // 27: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
 	17, // 28: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
 	19, // 29: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
-	21, // 30: kith.v1.Pages.Approach:output_type -> kith.v1.ApproachPageResponse
-	25, // 31: kith.v1.Pages.Avoids:output_type -> kith.v1.AvoidsResponse
-	23, // 32: kith.v1.Pages.Shows:output_type -> kith.v1.ShowsFollowsResponse
-	27, // 33: kith.v1.Pages.Lead:output_type -> kith.v1.LeadToPageResponse
-	29, // 34: kith.v1.Pages.Shut:output_type -> kith.v1.ShutPageResponse
+	21, // 30: kith.v1.Pages.CheckAccess:output_type -> kith.v1.CheckPageAccessResponse
+	25, // 31: kith.v1.Pages.HasBlocked:output_type -> kith.v1.HasBlockedResponse
+	23, // 32: kith.v1.Pages.MaySeeFollows:output_type -> kith.v1.MaySeeFollowsResponse
+	27, // 33: kith.v1.Pages.Link:output_type -> kith.v1.LinkPageResponse
+	29, // 34: kith.v1.Pages.ApplyBlock:output_type -> kith.v1.ApplyPageBlockResponse
 	31, // 35: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
 	33, // 36: kith.v1.Pages.ReviewFollowed:output_type -> kith.v1.ReviewFollowedResponse
 	35, // 37: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse

@@ -185,93 +185,99 @@ func (m *ListFollowedResponse) CloneVT() *ListFollowedResponse {
 	return ProtoClone(m).(*ListFollowedResponse)
 }
 
-func (m *ApproachPageRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ApproachPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ApproachPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckPageAccessRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckPageAccessRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckPageAccessRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ApproachPageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ApproachPageRequest) CloneVT() *ApproachPageRequest {
-	return ProtoClone(m).(*ApproachPageRequest)
+func (m *CheckPageAccessRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckPageAccessRequest) CloneVT() *CheckPageAccessRequest {
+	return ProtoClone(m).(*CheckPageAccessRequest)
 }
 
-func (m *ApproachPageResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ApproachPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ApproachPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckPageAccessResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckPageAccessResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckPageAccessResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ApproachPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ApproachPageResponse) CloneVT() *ApproachPageResponse {
-	return ProtoClone(m).(*ApproachPageResponse)
+func (m *CheckPageAccessResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckPageAccessResponse) CloneVT() *CheckPageAccessResponse {
+	return ProtoClone(m).(*CheckPageAccessResponse)
 }
 
-func (m *ShowsFollowsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShowsFollowsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShowsFollowsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MaySeeFollowsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MaySeeFollowsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MaySeeFollowsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShowsFollowsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShowsFollowsRequest) CloneVT() *ShowsFollowsRequest {
-	return ProtoClone(m).(*ShowsFollowsRequest)
+func (m *MaySeeFollowsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MaySeeFollowsRequest) CloneVT() *MaySeeFollowsRequest {
+	return ProtoClone(m).(*MaySeeFollowsRequest)
 }
 
-func (m *ShowsFollowsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShowsFollowsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShowsFollowsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MaySeeFollowsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MaySeeFollowsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MaySeeFollowsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShowsFollowsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShowsFollowsResponse) CloneVT() *ShowsFollowsResponse {
-	return ProtoClone(m).(*ShowsFollowsResponse)
+func (m *MaySeeFollowsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MaySeeFollowsResponse) CloneVT() *MaySeeFollowsResponse {
+	return ProtoClone(m).(*MaySeeFollowsResponse)
 }
 
-func (m *AvoidsRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AvoidsRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AvoidsRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AvoidsRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AvoidsRequest) CloneVT() *AvoidsRequest                      { return ProtoClone(m).(*AvoidsRequest) }
-
-func (m *AvoidsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AvoidsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AvoidsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *HasBlockedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *HasBlockedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *HasBlockedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AvoidsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AvoidsResponse) CloneVT() *AvoidsResponse   { return ProtoClone(m).(*AvoidsResponse) }
+func (m *HasBlockedRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *HasBlockedRequest) CloneVT() *HasBlockedRequest { return ProtoClone(m).(*HasBlockedRequest) }
 
-func (m *LeadToPageRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LeadToPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeadToPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *HasBlockedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *HasBlockedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *HasBlockedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LeadToPageRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *LeadToPageRequest) CloneVT() *LeadToPageRequest { return ProtoClone(m).(*LeadToPageRequest) }
-
-func (m *LeadToPageResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LeadToPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LeadToPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *LeadToPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LeadToPageResponse) CloneVT() *LeadToPageResponse {
-	return ProtoClone(m).(*LeadToPageResponse)
+func (m *HasBlockedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *HasBlockedResponse) CloneVT() *HasBlockedResponse {
+	return ProtoClone(m).(*HasBlockedResponse)
 }
 
-func (m *ShutPageRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShutPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShutPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LinkPageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LinkPageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LinkPageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShutPageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShutPageRequest) CloneVT() *ShutPageRequest  { return ProtoClone(m).(*ShutPageRequest) }
+func (m *LinkPageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LinkPageRequest) CloneVT() *LinkPageRequest  { return ProtoClone(m).(*LinkPageRequest) }
 
-func (m *ShutPageResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShutPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShutPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *LinkPageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LinkPageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LinkPageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShutPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShutPageResponse) CloneVT() *ShutPageResponse { return ProtoClone(m).(*ShutPageResponse) }
+func (m *LinkPageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LinkPageResponse) CloneVT() *LinkPageResponse { return ProtoClone(m).(*LinkPageResponse) }
+
+func (m *ApplyPageBlockRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyPageBlockRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyPageBlockRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ApplyPageBlockRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyPageBlockRequest) CloneVT() *ApplyPageBlockRequest {
+	return ProtoClone(m).(*ApplyPageBlockRequest)
+}
+
+func (m *ApplyPageBlockResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyPageBlockResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyPageBlockResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ApplyPageBlockResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyPageBlockResponse) CloneVT() *ApplyPageBlockResponse {
+	return ProtoClone(m).(*ApplyPageBlockResponse)
+}
 
 func (m *ReviewFollowersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReviewFollowersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -367,34 +373,38 @@ func (m *FollowersChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *FollowersChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *FollowersChanged) CloneVT() *FollowersChanged { return ProtoClone(m).(*FollowersChanged) }
 
-func (m *AskingFollower) SizeVT() int                { return ProtoSize(m) }
-func (m *AskingFollower) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AskingFollower) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PendingFollower) SizeVT() int                { return ProtoSize(m) }
+func (m *PendingFollower) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PendingFollower) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AskingFollower) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AskingFollower) CloneVT() *AskingFollower   { return ProtoClone(m).(*AskingFollower) }
+func (m *PendingFollower) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PendingFollower) CloneVT() *PendingFollower  { return ProtoClone(m).(*PendingFollower) }
 
-func (m *PageDoor) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PageDoor) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PageDoor) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PageDoor) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PageDoor) CloneVT() *PageDoor                           { return ProtoClone(m).(*PageDoor) }
+func (m *PageAccess) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PageAccess) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PageAccess) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PageAccess) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PageAccess) CloneVT() *PageAccess                         { return ProtoClone(m).(*PageAccess) }
 
-func (m *PageShuts) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PageShuts) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PageShuts) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PageShuts) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PageShuts) CloneVT() *PageShuts                          { return ProtoClone(m).(*PageShuts) }
+func (m *PageBlockCount) SizeVT() int                { return ProtoSize(m) }
+func (m *PageBlockCount) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PageBlockCount) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PageBlockCount) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PageBlockCount) CloneVT() *PageBlockCount   { return ProtoClone(m).(*PageBlockCount) }
 
-func (m *Followed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Followed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Followed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Followed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Followed) CloneVT() *Followed                           { return ProtoClone(m).(*Followed) }
+func (m *FollowedPerson) SizeVT() int                { return ProtoSize(m) }
+func (m *FollowedPerson) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FollowedPerson) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FollowedPerson) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FollowedPerson) CloneVT() *FollowedPerson   { return ProtoClone(m).(*FollowedPerson) }
 
-func (m *Follows) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Follows) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Follows) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Follows) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Follows) CloneVT() *Follows                            { return ProtoClone(m).(*Follows) }
+func (m *FollowCounts) SizeVT() int                                  { return ProtoSize(m) }
+func (m *FollowCounts) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *FollowCounts) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *FollowCounts) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *FollowCounts) CloneVT() *FollowCounts                       { return ProtoClone(m).(*FollowCounts) }

@@ -3,59 +3,59 @@
 
 package pb
 
-// AskingFollowerKey is the key of a row of AskingFollower.
-type AskingFollowerKey struct {
+// PendingFollowerKey is the key of a row of PendingFollower.
+type PendingFollowerKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (AskingFollowerKey) Row() *AskingFollower { return nil }
+func (PendingFollowerKey) Row() *PendingFollower { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k AskingFollowerKey) AppendTo(b Key) Key {
+func (k PendingFollowerKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (AskingFollowerKey) TakeFrom(b Key) (k AskingFollowerKey, rest Key) {
+func (PendingFollowerKey) TakeFrom(b Key) (k PendingFollowerKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// PageDoorKey is the key of a row of PageDoor.
-type PageDoorKey struct {
+// PageAccessKey is the key of a row of PageAccess.
+type PageAccessKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (PageDoorKey) Row() *PageDoor { return nil }
+func (PageAccessKey) Row() *PageAccess { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k PageDoorKey) AppendTo(b Key) Key {
+func (k PageAccessKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (PageDoorKey) TakeFrom(b Key) (k PageDoorKey, rest Key) {
+func (PageAccessKey) TakeFrom(b Key) (k PageAccessKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// FollowedKey is the key of a row of Followed.
-type FollowedKey struct {
+// FollowedPersonKey is the key of a row of FollowedPerson.
+type FollowedPersonKey struct {
 	Conversation uint64
 }
 
 // Row says which rows have such keys.
-func (FollowedKey) Row() *Followed { return nil }
+func (FollowedPersonKey) Row() *FollowedPerson { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k FollowedKey) AppendTo(b Key) Key {
+func (k FollowedPersonKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
 // TakeFrom splits off a leading key.
-func (FollowedKey) TakeFrom(b Key) (k FollowedKey, rest Key) {
+func (FollowedPersonKey) TakeFrom(b Key) (k FollowedPersonKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
 }

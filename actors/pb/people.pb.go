@@ -177,19 +177,19 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 // PersonItem is the card of a person. Everybody gets the names, and whoever may write to them the username. The other fields
 // are also empty if the caller may not see them.
 type PersonItem struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	UserId    string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	FirstName string                 `protobuf:"bytes,4,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
-	LastName  string                 `protobuf:"bytes,5,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
-	Username  string                 `protobuf:"bytes,6,opt,name=username,proto3" json:"username,omitempty"`
-	Avatar    string                 `protobuf:"bytes,7,opt,name=avatar,proto3" json:"avatar,omitempty"`
-	Bio       string                 `protobuf:"bytes,8,opt,name=bio,proto3" json:"bio,omitempty"`
-	Presence  *PersonPresence        `protobuf:"bytes,9,opt,name=presence,proto3" json:"presence,omitempty"`
-	Named     *PersonNamed           `protobuf:"bytes,10,opt,name=named,proto3" json:"named,omitempty"` // The name that the caller gave them. Absent: they are not a contact.
-	Friend    bool                   `protobuf:"varint,11,opt,name=friend,proto3" json:"friend,omitempty"`
-	Blocked   bool                   `protobuf:"varint,12,opt,name=blocked,proto3" json:"blocked,omitempty"`                      // The caller has blocked them.
-	MayWrite  bool                   `protobuf:"varint,13,opt,name=may_write,json=mayWrite,proto3" json:"may_write,omitempty"`    // False: the caller can only send a request.
-	MayInvite bool                   `protobuf:"varint,14,opt,name=may_invite,json=mayInvite,proto3" json:"may_invite,omitempty"` // False: the caller can only send an invitation to a group.
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	UserId      string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	FirstName   string                 `protobuf:"bytes,4,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
+	LastName    string                 `protobuf:"bytes,5,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
+	Username    string                 `protobuf:"bytes,6,opt,name=username,proto3" json:"username,omitempty"`
+	Avatar      string                 `protobuf:"bytes,7,opt,name=avatar,proto3" json:"avatar,omitempty"`
+	Bio         string                 `protobuf:"bytes,8,opt,name=bio,proto3" json:"bio,omitempty"`
+	Presence    *PersonPresence        `protobuf:"bytes,9,opt,name=presence,proto3" json:"presence,omitempty"`
+	ContactName *ContactName           `protobuf:"bytes,10,opt,name=contact_name,json=contactName,proto3" json:"contact_name,omitempty"` // The name that the caller gave them. Absent: they are not a contact.
+	Friend      bool                   `protobuf:"varint,11,opt,name=friend,proto3" json:"friend,omitempty"`
+	Blocked     bool                   `protobuf:"varint,12,opt,name=blocked,proto3" json:"blocked,omitempty"`                      // The caller has blocked them.
+	MayWrite    bool                   `protobuf:"varint,13,opt,name=may_write,json=mayWrite,proto3" json:"may_write,omitempty"`    // False: the caller can only send a request.
+	MayInvite   bool                   `protobuf:"varint,14,opt,name=may_invite,json=mayInvite,proto3" json:"may_invite,omitempty"` // False: the caller can only send an invitation to a group.
 	// There is no such person, or not any more. Only user_id is set.
 	Gone          bool   `protobuf:"varint,15,opt,name=gone,proto3" json:"gone,omitempty"`
 	Gender        string `protobuf:"bytes,16,opt,name=gender,proto3" json:"gender,omitempty"`                              // As in ChangeProfileRequest.
@@ -281,9 +281,9 @@ func (x *PersonItem) GetPresence() *PersonPresence {
 	return nil
 }
 
-func (x *PersonItem) GetNamed() *PersonNamed {
+func (x *PersonItem) GetContactName() *ContactName {
 	if x != nil {
-		return x.Named
+		return x.ContactName
 	}
 	return nil
 }
@@ -435,8 +435,8 @@ func (x *PersonPresence) GetRoughly() Roughly {
 	return Roughly_ROUGHLY_UNSPECIFIED
 }
 
-// PersonNamed is the name that the caller gave somebody. Only the caller sees it.
-type PersonNamed struct {
+// ContactName is the name that the caller gave somebody. Only the caller sees it.
+type ContactName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FirstName     string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string                 `protobuf:"bytes,2,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
@@ -444,20 +444,20 @@ type PersonNamed struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PersonNamed) Reset() {
-	*x = PersonNamed{}
+func (x *ContactName) Reset() {
+	*x = ContactName{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PersonNamed) String() string {
+func (x *ContactName) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PersonNamed) ProtoMessage() {}
+func (*ContactName) ProtoMessage() {}
 
-func (x *PersonNamed) ProtoReflect() protoreflect.Message {
+func (x *ContactName) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -469,28 +469,28 @@ func (x *PersonNamed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PersonNamed.ProtoReflect.Descriptor instead.
-func (*PersonNamed) Descriptor() ([]byte, []int) {
+// Deprecated: Use ContactName.ProtoReflect.Descriptor instead.
+func (*ContactName) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *PersonNamed) GetFirstName() string {
+func (x *ContactName) GetFirstName() string {
 	if x != nil {
 		return x.FirstName
 	}
 	return ""
 }
 
-func (x *PersonNamed) GetLastName() string {
+func (x *ContactName) GetLastName() string {
 	if x != nil {
 		return x.LastName
 	}
 	return ""
 }
 
-// LookRequest names a person, or an audience to which a person would belong who has neither been
+// PreviewPersonRequest names a person, or an audience to which a person would belong who has neither been
 // blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
-type LookRequest struct {
+type PreviewPersonRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	As     Audience               `protobuf:"varint,2,opt,name=as,proto3,enum=kith.v1.Audience" json:"as,omitempty"`
@@ -501,20 +501,20 @@ type LookRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *LookRequest) Reset() {
-	*x = LookRequest{}
+func (x *PreviewPersonRequest) Reset() {
+	*x = PreviewPersonRequest{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookRequest) String() string {
+func (x *PreviewPersonRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookRequest) ProtoMessage() {}
+func (*PreviewPersonRequest) ProtoMessage() {}
 
-func (x *LookRequest) ProtoReflect() protoreflect.Message {
+func (x *PreviewPersonRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -526,53 +526,53 @@ func (x *LookRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookRequest.ProtoReflect.Descriptor instead.
-func (*LookRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use PreviewPersonRequest.ProtoReflect.Descriptor instead.
+func (*PreviewPersonRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *LookRequest) GetUserId() string {
+func (x *PreviewPersonRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *LookRequest) GetAs() Audience {
+func (x *PreviewPersonRequest) GetAs() Audience {
 	if x != nil {
 		return x.As
 	}
 	return Audience_AUDIENCE_UNSPECIFIED
 }
 
-func (x *LookRequest) GetConversationId() uint64 {
+func (x *PreviewPersonRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type LookResponse struct {
+type PreviewPersonResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Person        *PersonItem            `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LookResponse) Reset() {
-	*x = LookResponse{}
+func (x *PreviewPersonResponse) Reset() {
+	*x = PreviewPersonResponse{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LookResponse) String() string {
+func (x *PreviewPersonResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LookResponse) ProtoMessage() {}
+func (*PreviewPersonResponse) ProtoMessage() {}
 
-func (x *LookResponse) ProtoReflect() protoreflect.Message {
+func (x *PreviewPersonResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -584,12 +584,12 @@ func (x *LookResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LookResponse.ProtoReflect.Descriptor instead.
-func (*LookResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use PreviewPersonResponse.ProtoReflect.Descriptor instead.
+func (*PreviewPersonResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *LookResponse) GetPerson() *PersonItem {
+func (x *PreviewPersonResponse) GetPerson() *PersonItem {
 	if x != nil {
 		return x.Person
 	}
@@ -812,7 +812,7 @@ func (x *AcquaintedResponse) GetUserIds() []string {
 	return nil
 }
 
-type PersonStandingRequest struct {
+type PersonStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Towards       string                 `protobuf:"bytes,2,opt,name=towards,proto3" json:"towards,omitempty"` // A user id that takes the place of the caller.
@@ -820,20 +820,20 @@ type PersonStandingRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PersonStandingRequest) Reset() {
-	*x = PersonStandingRequest{}
+func (x *PersonStatusRequest) Reset() {
+	*x = PersonStatusRequest{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PersonStandingRequest) String() string {
+func (x *PersonStatusRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PersonStandingRequest) ProtoMessage() {}
+func (*PersonStatusRequest) ProtoMessage() {}
 
-func (x *PersonStandingRequest) ProtoReflect() protoreflect.Message {
+func (x *PersonStatusRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -845,51 +845,51 @@ func (x *PersonStandingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PersonStandingRequest.ProtoReflect.Descriptor instead.
-func (*PersonStandingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use PersonStatusRequest.ProtoReflect.Descriptor instead.
+func (*PersonStatusRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *PersonStandingRequest) GetUserId() string {
+func (x *PersonStatusRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *PersonStandingRequest) GetTowards() string {
+func (x *PersonStatusRequest) GetTowards() string {
 	if x != nil {
 		return x.Towards
 	}
 	return ""
 }
 
-type PersonStandingResponse struct {
+type PersonStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"`       // They have blocked the caller.
 	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // Or frozen.
 	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
-	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                  // Only of a minor: the caller may write to them.
-	TakenBackAt   int64                  `protobuf:"varint,5,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"` // When they last took their account back, in Unix milliseconds,
-	TakenBackBy   string                 `protobuf:"bytes,6,opt,name=taken_back_by,json=takenBackBy,proto3" json:"taken_back_by,omitempty"`  // and on which device.
+	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                // Only of a minor: the caller may write to them.
+	ReclaimedAt   int64                  `protobuf:"varint,5,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"` // When they last took their account back, in Unix milliseconds,
+	ReclaimedBy   string                 `protobuf:"bytes,6,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"`  // and on which device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PersonStandingResponse) Reset() {
-	*x = PersonStandingResponse{}
+func (x *PersonStatusResponse) Reset() {
+	*x = PersonStatusResponse{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PersonStandingResponse) String() string {
+func (x *PersonStatusResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PersonStandingResponse) ProtoMessage() {}
+func (*PersonStatusResponse) ProtoMessage() {}
 
-func (x *PersonStandingResponse) ProtoReflect() protoreflect.Message {
+func (x *PersonStatusResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -901,74 +901,74 @@ func (x *PersonStandingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PersonStandingResponse.ProtoReflect.Descriptor instead.
-func (*PersonStandingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use PersonStatusResponse.ProtoReflect.Descriptor instead.
+func (*PersonStatusResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *PersonStandingResponse) GetBlocks() bool {
+func (x *PersonStatusResponse) GetBlocks() bool {
 	if x != nil {
 		return x.Blocks
 	}
 	return false
 }
 
-func (x *PersonStandingResponse) GetSuspended() bool {
+func (x *PersonStatusResponse) GetSuspended() bool {
 	if x != nil {
 		return x.Suspended
 	}
 	return false
 }
 
-func (x *PersonStandingResponse) GetMinor() bool {
+func (x *PersonStatusResponse) GetMinor() bool {
 	if x != nil {
 		return x.Minor
 	}
 	return false
 }
 
-func (x *PersonStandingResponse) GetKnows() bool {
+func (x *PersonStatusResponse) GetKnows() bool {
 	if x != nil {
 		return x.Knows
 	}
 	return false
 }
 
-func (x *PersonStandingResponse) GetTakenBackAt() int64 {
+func (x *PersonStatusResponse) GetReclaimedAt() int64 {
 	if x != nil {
-		return x.TakenBackAt
+		return x.ReclaimedAt
 	}
 	return 0
 }
 
-func (x *PersonStandingResponse) GetTakenBackBy() string {
+func (x *PersonStatusResponse) GetReclaimedBy() string {
 	if x != nil {
-		return x.TakenBackBy
+		return x.ReclaimedBy
 	}
 	return ""
 }
 
-type SpentRequest struct {
+type QuotaUsedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SpentRequest) Reset() {
-	*x = SpentRequest{}
+func (x *QuotaUsedRequest) Reset() {
+	*x = QuotaUsedRequest{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SpentRequest) String() string {
+func (x *QuotaUsedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SpentRequest) ProtoMessage() {}
+func (*QuotaUsedRequest) ProtoMessage() {}
 
-func (x *SpentRequest) ProtoReflect() protoreflect.Message {
+func (x *QuotaUsedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -980,39 +980,39 @@ func (x *SpentRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SpentRequest.ProtoReflect.Descriptor instead.
-func (*SpentRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use QuotaUsedRequest.ProtoReflect.Descriptor instead.
+func (*QuotaUsedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *SpentRequest) GetName() string {
+func (x *QuotaUsedRequest) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-type SpentResponse struct {
+type QuotaUsedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SpentResponse) Reset() {
-	*x = SpentResponse{}
+func (x *QuotaUsedResponse) Reset() {
+	*x = QuotaUsedResponse{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SpentResponse) String() string {
+func (x *QuotaUsedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SpentResponse) ProtoMessage() {}
+func (*QuotaUsedResponse) ProtoMessage() {}
 
-func (x *SpentResponse) ProtoReflect() protoreflect.Message {
+func (x *QuotaUsedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1024,19 +1024,19 @@ func (x *SpentResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SpentResponse.ProtoReflect.Descriptor instead.
-func (*SpentResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use QuotaUsedResponse.ProtoReflect.Descriptor instead.
+func (*QuotaUsedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *SpentResponse) GetCountsUntil() int64 {
+func (x *QuotaUsedResponse) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
 	return 0
 }
 
-type SpendRequest struct {
+type SpendQuotaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	PerDay        uint32                 `protobuf:"varint,2,opt,name=per_day,json=perDay,proto3" json:"per_day,omitempty"`
@@ -1045,20 +1045,20 @@ type SpendRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SpendRequest) Reset() {
-	*x = SpendRequest{}
+func (x *SpendQuotaRequest) Reset() {
+	*x = SpendQuotaRequest{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SpendRequest) String() string {
+func (x *SpendQuotaRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SpendRequest) ProtoMessage() {}
+func (*SpendQuotaRequest) ProtoMessage() {}
 
-func (x *SpendRequest) ProtoReflect() protoreflect.Message {
+func (x *SpendQuotaRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1070,52 +1070,52 @@ func (x *SpendRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SpendRequest.ProtoReflect.Descriptor instead.
-func (*SpendRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SpendQuotaRequest.ProtoReflect.Descriptor instead.
+func (*SpendQuotaRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *SpendRequest) GetName() string {
+func (x *SpendQuotaRequest) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *SpendRequest) GetPerDay() uint32 {
+func (x *SpendQuotaRequest) GetPerDay() uint32 {
 	if x != nil {
 		return x.PerDay
 	}
 	return 0
 }
 
-func (x *SpendRequest) GetCount() uint32 {
+func (x *SpendQuotaRequest) GetCount() uint32 {
 	if x != nil {
 		return x.Count
 	}
 	return 0
 }
 
-type SpendResponse struct {
+type SpendQuotaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SpendResponse) Reset() {
-	*x = SpendResponse{}
+func (x *SpendQuotaResponse) Reset() {
+	*x = SpendQuotaResponse{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SpendResponse) String() string {
+func (x *SpendQuotaResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SpendResponse) ProtoMessage() {}
+func (*SpendQuotaResponse) ProtoMessage() {}
 
-func (x *SpendResponse) ProtoReflect() protoreflect.Message {
+func (x *SpendQuotaResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1127,33 +1127,33 @@ func (x *SpendResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SpendResponse.ProtoReflect.Descriptor instead.
-func (*SpendResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SpendQuotaResponse.ProtoReflect.Descriptor instead.
+func (*SpendQuotaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{16}
 }
 
-// A SpentRation is a daily ration of something that the user does: see user.Ration.
-type SpentRation struct {
+// A DailyQuota is a daily ration of something that the user does: see user.Ration.
+type DailyQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SpentRation) Reset() {
-	*x = SpentRation{}
+func (x *DailyQuota) Reset() {
+	*x = DailyQuota{}
 	mi := &file_actors_feature_people_people_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SpentRation) String() string {
+func (x *DailyQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SpentRation) ProtoMessage() {}
+func (*DailyQuota) ProtoMessage() {}
 
-func (x *SpentRation) ProtoReflect() protoreflect.Message {
+func (x *DailyQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_people_people_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1165,12 +1165,12 @@ func (x *SpentRation) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SpentRation.ProtoReflect.Descriptor instead.
-func (*SpentRation) Descriptor() ([]byte, []int) {
+// Deprecated: Use DailyQuota.ProtoReflect.Descriptor instead.
+func (*DailyQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *SpentRation) GetCountsUntil() int64 {
+func (x *DailyQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -1186,7 +1186,7 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"@\n" +
 	"\x11GetPeopleResponse\x12+\n" +
-	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xcc\x04\n" +
+	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\"\xd9\x04\n" +
 	"\n" +
 	"PersonItem\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1d\n" +
@@ -1196,9 +1196,9 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\busername\x18\x06 \x01(\tR\busername\x12\x16\n" +
 	"\x06avatar\x18\a \x01(\tR\x06avatar\x12\x10\n" +
 	"\x03bio\x18\b \x01(\tR\x03bio\x123\n" +
-	"\bpresence\x18\t \x01(\v2\x17.kith.v1.PersonPresenceR\bpresence\x12*\n" +
-	"\x05named\x18\n" +
-	" \x01(\v2\x14.kith.v1.PersonNamedR\x05named\x12\x16\n" +
+	"\bpresence\x18\t \x01(\v2\x17.kith.v1.PersonPresenceR\bpresence\x127\n" +
+	"\fcontact_name\x18\n" +
+	" \x01(\v2\x14.kith.v1.ContactNameR\vcontactName\x12\x16\n" +
 	"\x06friend\x18\v \x01(\bR\x06friend\x12\x18\n" +
 	"\ablocked\x18\f \x01(\bR\ablocked\x12\x1b\n" +
 	"\tmay_write\x18\r \x01(\bR\bmayWrite\x12\x1d\n" +
@@ -1216,15 +1216,15 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\tlast_seen\x18\x02 \x01(\x03R\blastSeen\x12\x16\n" +
 	"\x06status\x18\x03 \x01(\tR\x06status\x12*\n" +
 	"\aroughly\x18\x04 \x01(\x0e2\x10.kith.v1.RoughlyR\aroughly\"I\n" +
-	"\vPersonNamed\x12\x1d\n" +
+	"\vContactName\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
-	"\tlast_name\x18\x02 \x01(\tR\blastName\"r\n" +
-	"\vLookRequest\x12\x17\n" +
+	"\tlast_name\x18\x02 \x01(\tR\blastName\"{\n" +
+	"\x14PreviewPersonRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\x02as\x18\x02 \x01(\x0e2\x11.kith.v1.AudienceR\x02as\x12'\n" +
-	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\";\n" +
-	"\fLookResponse\x12+\n" +
+	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\"D\n" +
+	"\x15PreviewPersonResponse\x12+\n" +
 	"\x06person\x18\x01 \x01(\v2\x13.kith.v1.PersonItemR\x06person\"^\n" +
 	"\vCardRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
@@ -1240,27 +1240,28 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\tof_caller\x18\x03 \x01(\bR\bofCaller\x12\x1b\n" +
 	"\tfor_group\x18\x04 \x01(\bR\bforGroup\"/\n" +
 	"\x12AcquaintedResponse\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds\"J\n" +
-	"\x15PersonStandingRequest\x12\x17\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\"H\n" +
+	"\x13PersonStatusRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\atowards\x18\x02 \x01(\tR\atowards\"\xc2\x01\n" +
-	"\x16PersonStandingResponse\x12\x16\n" +
+	"\atowards\x18\x02 \x01(\tR\atowards\"\xbe\x01\n" +
+	"\x14PersonStatusResponse\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\bR\x06blocks\x12\x1c\n" +
 	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x14\n" +
 	"\x05minor\x18\x03 \x01(\bR\x05minor\x12\x14\n" +
-	"\x05knows\x18\x04 \x01(\bR\x05knows\x12\"\n" +
-	"\rtaken_back_at\x18\x05 \x01(\x03R\vtakenBackAt\x12\"\n" +
-	"\rtaken_back_by\x18\x06 \x01(\tR\vtakenBackBy\"\"\n" +
-	"\fSpentRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"2\n" +
-	"\rSpentResponse\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil\"Q\n" +
-	"\fSpendRequest\x12\x12\n" +
+	"\x05knows\x18\x04 \x01(\bR\x05knows\x12!\n" +
+	"\freclaimed_at\x18\x05 \x01(\x03R\vreclaimedAt\x12!\n" +
+	"\freclaimed_by\x18\x06 \x01(\tR\vreclaimedBy\"&\n" +
+	"\x10QuotaUsedRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"6\n" +
+	"\x11QuotaUsedResponse\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil\"V\n" +
+	"\x11SpendQuotaRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\aper_day\x18\x02 \x01(\rR\x06perDay\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\rR\x05count\"\x0f\n" +
-	"\rSpendResponse\"\xdf\x01\n" +
-	"\vSpentRation\x12!\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\x14\n" +
+	"\x12SpendQuotaResponse\"\xde\x01\n" +
+	"\n" +
+	"DailyQuota\x12!\n" +
 	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xac\x01\x9a\xb5\x18\xa7\x01\b\xb0\x04\x1auto limit how many people the user invites or unblocks, how many messages they forward, and how often invitations ring0\x01@\x01J\x01\n" +
 	"R\x04nameX\x01b\x0erequest_windowr\fcounts_until*a\n" +
 	"\aRoughly\x12\x17\n" +
@@ -1268,13 +1269,14 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\bRECENTLY\x10\x01\x12\x0f\n" +
 	"\vWITHIN_WEEK\x10\x02\x12\x10\n" +
 	"\fWITHIN_MONTH\x10\x03\x12\f\n" +
-	"\bLONG_AGO\x10\x042\xb9\x04\n" +
+	"\bLONG_AGO\x10\x042\xe3\x04\n" +
 	"\x06People\x12I\n" +
-	"\x03Get\x12\x19.kith.v1.GetPeopleRequest\x1a\x1a.kith.v1.GetPeopleResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
-	"\x04Look\x12\x14.kith.v1.LookRequest\x1a\x15.kith.v1.LookResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12c\n" +
-	"\bStanding\x12\x1e.kith.v1.PersonStandingRequest\x1a\x1f.kith.v1.PersonStandingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12E\n" +
-	"\x05Spent\x12\x15.kith.v1.SpentRequest\x1a\x16.kith.v1.SpentResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12B\n" +
-	"\x05Spend\x12\x15.kith.v1.SpendRequest\x1a\x16.kith.v1.SpendResponse\"\n" +
+	"\x03Get\x12\x19.kith.v1.GetPeopleRequest\x1a\x1a.kith.v1.GetPeopleResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12U\n" +
+	"\aPreview\x12\x1d.kith.v1.PreviewPersonRequest\x1a\x1e.kith.v1.PreviewPersonResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12]\n" +
+	"\x06Status\x12\x1c.kith.v1.PersonStatusRequest\x1a\x1d.kith.v1.PersonStatusResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\tQuotaUsed\x12\x19.kith.v1.QuotaUsedRequest\x1a\x1a.kith.v1.QuotaUsedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\n" +
+	"SpendQuota\x12\x1a.kith.v1.SpendQuotaRequest\x1a\x1b.kith.v1.SpendQuotaResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12K\n" +
 	"\x04Card\x12\x14.kith.v1.CardRequest\x1a\x15.kith.v1.CardResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12e\n" +
 	"\n" +
@@ -1295,49 +1297,49 @@ func file_actors_feature_people_people_proto_rawDescGZIP() []byte {
 var file_actors_feature_people_people_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_people_people_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_actors_feature_people_people_proto_goTypes = []any{
-	(Roughly)(0),                   // 0: kith.v1.Roughly
-	(*GetPeopleRequest)(nil),       // 1: kith.v1.GetPeopleRequest
-	(*GetPeopleResponse)(nil),      // 2: kith.v1.GetPeopleResponse
-	(*PersonItem)(nil),             // 3: kith.v1.PersonItem
-	(*PersonPresence)(nil),         // 4: kith.v1.PersonPresence
-	(*PersonNamed)(nil),            // 5: kith.v1.PersonNamed
-	(*LookRequest)(nil),            // 6: kith.v1.LookRequest
-	(*LookResponse)(nil),           // 7: kith.v1.LookResponse
-	(*CardRequest)(nil),            // 8: kith.v1.CardRequest
-	(*CardResponse)(nil),           // 9: kith.v1.CardResponse
-	(*AcquaintedRequest)(nil),      // 10: kith.v1.AcquaintedRequest
-	(*AcquaintedResponse)(nil),     // 11: kith.v1.AcquaintedResponse
-	(*PersonStandingRequest)(nil),  // 12: kith.v1.PersonStandingRequest
-	(*PersonStandingResponse)(nil), // 13: kith.v1.PersonStandingResponse
-	(*SpentRequest)(nil),           // 14: kith.v1.SpentRequest
-	(*SpentResponse)(nil),          // 15: kith.v1.SpentResponse
-	(*SpendRequest)(nil),           // 16: kith.v1.SpendRequest
-	(*SpendResponse)(nil),          // 17: kith.v1.SpendResponse
-	(*SpentRation)(nil),            // 18: kith.v1.SpentRation
-	(Mark)(0),                      // 19: kith.v1.Mark
-	(Audience)(0),                  // 20: kith.v1.Audience
+	(Roughly)(0),                  // 0: kith.v1.Roughly
+	(*GetPeopleRequest)(nil),      // 1: kith.v1.GetPeopleRequest
+	(*GetPeopleResponse)(nil),     // 2: kith.v1.GetPeopleResponse
+	(*PersonItem)(nil),            // 3: kith.v1.PersonItem
+	(*PersonPresence)(nil),        // 4: kith.v1.PersonPresence
+	(*ContactName)(nil),           // 5: kith.v1.ContactName
+	(*PreviewPersonRequest)(nil),  // 6: kith.v1.PreviewPersonRequest
+	(*PreviewPersonResponse)(nil), // 7: kith.v1.PreviewPersonResponse
+	(*CardRequest)(nil),           // 8: kith.v1.CardRequest
+	(*CardResponse)(nil),          // 9: kith.v1.CardResponse
+	(*AcquaintedRequest)(nil),     // 10: kith.v1.AcquaintedRequest
+	(*AcquaintedResponse)(nil),    // 11: kith.v1.AcquaintedResponse
+	(*PersonStatusRequest)(nil),   // 12: kith.v1.PersonStatusRequest
+	(*PersonStatusResponse)(nil),  // 13: kith.v1.PersonStatusResponse
+	(*QuotaUsedRequest)(nil),      // 14: kith.v1.QuotaUsedRequest
+	(*QuotaUsedResponse)(nil),     // 15: kith.v1.QuotaUsedResponse
+	(*SpendQuotaRequest)(nil),     // 16: kith.v1.SpendQuotaRequest
+	(*SpendQuotaResponse)(nil),    // 17: kith.v1.SpendQuotaResponse
+	(*DailyQuota)(nil),            // 18: kith.v1.DailyQuota
+	(Mark)(0),                     // 19: kith.v1.Mark
+	(Audience)(0),                 // 20: kith.v1.Audience
 }
 var file_actors_feature_people_people_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPeopleResponse.people:type_name -> kith.v1.PersonItem
 	4,  // 1: kith.v1.PersonItem.presence:type_name -> kith.v1.PersonPresence
-	5,  // 2: kith.v1.PersonItem.named:type_name -> kith.v1.PersonNamed
+	5,  // 2: kith.v1.PersonItem.contact_name:type_name -> kith.v1.ContactName
 	19, // 3: kith.v1.PersonItem.mark:type_name -> kith.v1.Mark
 	0,  // 4: kith.v1.PersonPresence.roughly:type_name -> kith.v1.Roughly
-	20, // 5: kith.v1.LookRequest.as:type_name -> kith.v1.Audience
-	3,  // 6: kith.v1.LookResponse.person:type_name -> kith.v1.PersonItem
+	20, // 5: kith.v1.PreviewPersonRequest.as:type_name -> kith.v1.Audience
+	3,  // 6: kith.v1.PreviewPersonResponse.person:type_name -> kith.v1.PersonItem
 	3,  // 7: kith.v1.CardResponse.person:type_name -> kith.v1.PersonItem
 	1,  // 8: kith.v1.People.Get:input_type -> kith.v1.GetPeopleRequest
-	6,  // 9: kith.v1.People.Look:input_type -> kith.v1.LookRequest
-	12, // 10: kith.v1.People.Standing:input_type -> kith.v1.PersonStandingRequest
-	14, // 11: kith.v1.People.Spent:input_type -> kith.v1.SpentRequest
-	16, // 12: kith.v1.People.Spend:input_type -> kith.v1.SpendRequest
+	6,  // 9: kith.v1.People.Preview:input_type -> kith.v1.PreviewPersonRequest
+	12, // 10: kith.v1.People.Status:input_type -> kith.v1.PersonStatusRequest
+	14, // 11: kith.v1.People.QuotaUsed:input_type -> kith.v1.QuotaUsedRequest
+	16, // 12: kith.v1.People.SpendQuota:input_type -> kith.v1.SpendQuotaRequest
 	8,  // 13: kith.v1.People.Card:input_type -> kith.v1.CardRequest
 	10, // 14: kith.v1.People.Acquainted:input_type -> kith.v1.AcquaintedRequest
 	2,  // 15: kith.v1.People.Get:output_type -> kith.v1.GetPeopleResponse
-	7,  // 16: kith.v1.People.Look:output_type -> kith.v1.LookResponse
-	13, // 17: kith.v1.People.Standing:output_type -> kith.v1.PersonStandingResponse
-	15, // 18: kith.v1.People.Spent:output_type -> kith.v1.SpentResponse
-	17, // 19: kith.v1.People.Spend:output_type -> kith.v1.SpendResponse
+	7,  // 16: kith.v1.People.Preview:output_type -> kith.v1.PreviewPersonResponse
+	13, // 17: kith.v1.People.Status:output_type -> kith.v1.PersonStatusResponse
+	15, // 18: kith.v1.People.QuotaUsed:output_type -> kith.v1.QuotaUsedResponse
+	17, // 19: kith.v1.People.SpendQuota:output_type -> kith.v1.SpendQuotaResponse
 	9,  // 20: kith.v1.People.Card:output_type -> kith.v1.CardResponse
 	11, // 21: kith.v1.People.Acquainted:output_type -> kith.v1.AcquaintedResponse
 	15, // [15:22] is the sub-list for method output_type

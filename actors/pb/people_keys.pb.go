@@ -3,21 +3,21 @@
 
 package pb
 
-// SpentRationKey is the key of a row of SpentRation.
-type SpentRationKey struct {
+// DailyQuotaKey is the key of a row of DailyQuota.
+type DailyQuotaKey struct {
 	Name string
 }
 
 // Row says which rows have such keys.
-func (SpentRationKey) Row() *SpentRation { return nil }
+func (DailyQuotaKey) Row() *DailyQuota { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k SpentRationKey) AppendTo(b Key) Key {
+func (k DailyQuotaKey) AppendTo(b Key) Key {
 	return b.Rest(k.Name)
 }
 
 // TakeFrom splits off a leading key.
-func (SpentRationKey) TakeFrom(b Key) (k SpentRationKey, rest Key) {
+func (DailyQuotaKey) TakeFrom(b Key) (k DailyQuotaKey, rest Key) {
 	k.Name, b = b.TakeRest()
 	return k, b
 }

@@ -76,7 +76,7 @@ func (m *PersonItem) CloneVT() *PersonItem {
 	r.Avatar = m.Avatar
 	r.Bio = m.Bio
 	r.Presence = m.Presence.CloneVT()
-	r.Named = m.Named.CloneVT()
+	r.ContactName = m.ContactName.CloneVT()
 	r.Friend = m.Friend
 	r.Blocked = m.Blocked
 	r.MayWrite = m.MayWrite
@@ -119,11 +119,11 @@ func (m *PersonPresence) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *PersonNamed) CloneVT() *PersonNamed {
+func (m *ContactName) CloneVT() *ContactName {
 	if m == nil {
-		return (*PersonNamed)(nil)
+		return (*ContactName)(nil)
 	}
-	r := new(PersonNamed)
+	r := new(ContactName)
 	r.FirstName = m.FirstName
 	r.LastName = m.LastName
 	if len(m.unknownFields) > 0 {
@@ -133,15 +133,15 @@ func (m *PersonNamed) CloneVT() *PersonNamed {
 	return r
 }
 
-func (m *PersonNamed) CloneMessageVT() proto.Message {
+func (m *ContactName) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *LookRequest) CloneVT() *LookRequest {
+func (m *PreviewPersonRequest) CloneVT() *PreviewPersonRequest {
 	if m == nil {
-		return (*LookRequest)(nil)
+		return (*PreviewPersonRequest)(nil)
 	}
-	r := new(LookRequest)
+	r := new(PreviewPersonRequest)
 	r.UserId = m.UserId
 	r.As = m.As
 	r.ConversationId = m.ConversationId
@@ -152,15 +152,15 @@ func (m *LookRequest) CloneVT() *LookRequest {
 	return r
 }
 
-func (m *LookRequest) CloneMessageVT() proto.Message {
+func (m *PreviewPersonRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *LookResponse) CloneVT() *LookResponse {
+func (m *PreviewPersonResponse) CloneVT() *PreviewPersonResponse {
 	if m == nil {
-		return (*LookResponse)(nil)
+		return (*PreviewPersonResponse)(nil)
 	}
-	r := new(LookResponse)
+	r := new(PreviewPersonResponse)
 	r.Person = m.Person.CloneVT()
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -169,7 +169,7 @@ func (m *LookResponse) CloneVT() *LookResponse {
 	return r
 }
 
-func (m *LookResponse) CloneMessageVT() proto.Message {
+func (m *PreviewPersonResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -254,11 +254,11 @@ func (m *AcquaintedResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *PersonStandingRequest) CloneVT() *PersonStandingRequest {
+func (m *PersonStatusRequest) CloneVT() *PersonStatusRequest {
 	if m == nil {
-		return (*PersonStandingRequest)(nil)
+		return (*PersonStatusRequest)(nil)
 	}
-	r := new(PersonStandingRequest)
+	r := new(PersonStatusRequest)
 	r.UserId = m.UserId
 	r.Towards = m.Towards
 	if len(m.unknownFields) > 0 {
@@ -268,21 +268,21 @@ func (m *PersonStandingRequest) CloneVT() *PersonStandingRequest {
 	return r
 }
 
-func (m *PersonStandingRequest) CloneMessageVT() proto.Message {
+func (m *PersonStatusRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *PersonStandingResponse) CloneVT() *PersonStandingResponse {
+func (m *PersonStatusResponse) CloneVT() *PersonStatusResponse {
 	if m == nil {
-		return (*PersonStandingResponse)(nil)
+		return (*PersonStatusResponse)(nil)
 	}
-	r := new(PersonStandingResponse)
+	r := new(PersonStatusResponse)
 	r.Blocks = m.Blocks
 	r.Suspended = m.Suspended
 	r.Minor = m.Minor
 	r.Knows = m.Knows
-	r.TakenBackAt = m.TakenBackAt
-	r.TakenBackBy = m.TakenBackBy
+	r.ReclaimedAt = m.ReclaimedAt
+	r.ReclaimedBy = m.ReclaimedBy
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -290,15 +290,15 @@ func (m *PersonStandingResponse) CloneVT() *PersonStandingResponse {
 	return r
 }
 
-func (m *PersonStandingResponse) CloneMessageVT() proto.Message {
+func (m *PersonStatusResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SpentRequest) CloneVT() *SpentRequest {
+func (m *QuotaUsedRequest) CloneVT() *QuotaUsedRequest {
 	if m == nil {
-		return (*SpentRequest)(nil)
+		return (*QuotaUsedRequest)(nil)
 	}
-	r := new(SpentRequest)
+	r := new(QuotaUsedRequest)
 	r.Name = m.Name
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -307,15 +307,15 @@ func (m *SpentRequest) CloneVT() *SpentRequest {
 	return r
 }
 
-func (m *SpentRequest) CloneMessageVT() proto.Message {
+func (m *QuotaUsedRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SpentResponse) CloneVT() *SpentResponse {
+func (m *QuotaUsedResponse) CloneVT() *QuotaUsedResponse {
 	if m == nil {
-		return (*SpentResponse)(nil)
+		return (*QuotaUsedResponse)(nil)
 	}
-	r := new(SpentResponse)
+	r := new(QuotaUsedResponse)
 	r.CountsUntil = m.CountsUntil
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -324,15 +324,15 @@ func (m *SpentResponse) CloneVT() *SpentResponse {
 	return r
 }
 
-func (m *SpentResponse) CloneMessageVT() proto.Message {
+func (m *QuotaUsedResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SpendRequest) CloneVT() *SpendRequest {
+func (m *SpendQuotaRequest) CloneVT() *SpendQuotaRequest {
 	if m == nil {
-		return (*SpendRequest)(nil)
+		return (*SpendQuotaRequest)(nil)
 	}
-	r := new(SpendRequest)
+	r := new(SpendQuotaRequest)
 	r.Name = m.Name
 	r.PerDay = m.PerDay
 	r.Count = m.Count
@@ -343,15 +343,15 @@ func (m *SpendRequest) CloneVT() *SpendRequest {
 	return r
 }
 
-func (m *SpendRequest) CloneMessageVT() proto.Message {
+func (m *SpendQuotaRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SpendResponse) CloneVT() *SpendResponse {
+func (m *SpendQuotaResponse) CloneVT() *SpendQuotaResponse {
 	if m == nil {
-		return (*SpendResponse)(nil)
+		return (*SpendQuotaResponse)(nil)
 	}
-	r := new(SpendResponse)
+	r := new(SpendQuotaResponse)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -359,15 +359,15 @@ func (m *SpendResponse) CloneVT() *SpendResponse {
 	return r
 }
 
-func (m *SpendResponse) CloneMessageVT() proto.Message {
+func (m *SpendQuotaResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SpentRation) CloneVT() *SpentRation {
+func (m *DailyQuota) CloneVT() *DailyQuota {
 	if m == nil {
-		return (*SpentRation)(nil)
+		return (*DailyQuota)(nil)
 	}
-	r := new(SpentRation)
+	r := new(DailyQuota)
 	r.CountsUntil = m.CountsUntil
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -376,7 +376,7 @@ func (m *SpentRation) CloneVT() *SpentRation {
 	return r
 }
 
-func (m *SpentRation) CloneMessageVT() proto.Message {
+func (m *DailyQuota) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -603,8 +603,8 @@ func (m *PersonItem) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x58
 	}
-	if m.Named != nil {
-		size, err := m.Named.MarshalToSizedBufferVT(dAtA[:i])
+	if m.ContactName != nil {
+		size, err := m.ContactName.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
 			return 0, err
 		}
@@ -728,7 +728,7 @@ func (m *PersonPresence) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *PersonNamed) MarshalVT() (dAtA []byte, err error) {
+func (m *ContactName) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -741,12 +741,12 @@ func (m *PersonNamed) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *PersonNamed) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ContactName) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *PersonNamed) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ContactName) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -775,7 +775,7 @@ func (m *PersonNamed) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *LookRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *PreviewPersonRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -788,12 +788,12 @@ func (m *LookRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *LookRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *PreviewPersonRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *LookRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *PreviewPersonRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -825,7 +825,7 @@ func (m *LookRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *LookResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *PreviewPersonResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -838,12 +838,12 @@ func (m *LookResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *LookResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *PreviewPersonResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *LookResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *PreviewPersonResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1080,7 +1080,7 @@ func (m *AcquaintedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *PersonStandingRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *PersonStatusRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1093,12 +1093,12 @@ func (m *PersonStandingRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *PersonStandingRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *PersonStatusRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *PersonStandingRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *PersonStatusRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1127,7 +1127,7 @@ func (m *PersonStandingRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	return len(dAtA) - i, nil
 }
 
-func (m *PersonStandingResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *PersonStatusResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1140,12 +1140,12 @@ func (m *PersonStandingResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *PersonStandingResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *PersonStatusResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *PersonStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *PersonStatusResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1157,15 +1157,15 @@ func (m *PersonStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.TakenBackBy) > 0 {
-		i -= len(m.TakenBackBy)
-		copy(dAtA[i:], m.TakenBackBy)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TakenBackBy)))
+	if len(m.ReclaimedBy) > 0 {
+		i -= len(m.ReclaimedBy)
+		copy(dAtA[i:], m.ReclaimedBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ReclaimedBy)))
 		i--
 		dAtA[i] = 0x32
 	}
-	if m.TakenBackAt != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TakenBackAt))
+	if m.ReclaimedAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReclaimedAt))
 		i--
 		dAtA[i] = 0x28
 	}
@@ -1212,7 +1212,7 @@ func (m *PersonStandingResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error
 	return len(dAtA) - i, nil
 }
 
-func (m *SpentRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *QuotaUsedRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1225,12 +1225,12 @@ func (m *SpentRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SpentRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *QuotaUsedRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SpentRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *QuotaUsedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1252,7 +1252,7 @@ func (m *SpentRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *SpentResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *QuotaUsedResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1265,12 +1265,12 @@ func (m *SpentResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SpentResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *QuotaUsedResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SpentResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *QuotaUsedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1290,7 +1290,7 @@ func (m *SpentResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *SpendRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *SpendQuotaRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1303,12 +1303,12 @@ func (m *SpendRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SpendRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *SpendQuotaRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SpendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *SpendQuotaRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1340,7 +1340,7 @@ func (m *SpendRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *SpendResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *SpendQuotaResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1353,12 +1353,12 @@ func (m *SpendResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SpendResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *SpendQuotaResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SpendResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *SpendQuotaResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1373,7 +1373,7 @@ func (m *SpendResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *SpentRation) MarshalVT() (dAtA []byte, err error) {
+func (m *DailyQuota) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1386,12 +1386,12 @@ func (m *SpentRation) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SpentRation) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DailyQuota) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SpentRation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DailyQuota) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1480,8 +1480,8 @@ func (m *PersonItem) SizeVT() (n int) {
 		l = m.Presence.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if m.Named != nil {
-		l = m.Named.SizeVT()
+	if m.ContactName != nil {
+		l = m.ContactName.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Friend {
@@ -1546,7 +1546,7 @@ func (m *PersonPresence) SizeVT() (n int) {
 	return n
 }
 
-func (m *PersonNamed) SizeVT() (n int) {
+func (m *ContactName) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1564,7 +1564,7 @@ func (m *PersonNamed) SizeVT() (n int) {
 	return n
 }
 
-func (m *LookRequest) SizeVT() (n int) {
+func (m *PreviewPersonRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1584,7 +1584,7 @@ func (m *LookRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *LookResponse) SizeVT() (n int) {
+func (m *PreviewPersonResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1673,7 +1673,7 @@ func (m *AcquaintedResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *PersonStandingRequest) SizeVT() (n int) {
+func (m *PersonStatusRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1691,7 +1691,7 @@ func (m *PersonStandingRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *PersonStandingResponse) SizeVT() (n int) {
+func (m *PersonStatusResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1709,10 +1709,10 @@ func (m *PersonStandingResponse) SizeVT() (n int) {
 	if m.Knows {
 		n += 2
 	}
-	if m.TakenBackAt != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.TakenBackAt))
+	if m.ReclaimedAt != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ReclaimedAt))
 	}
-	l = len(m.TakenBackBy)
+	l = len(m.ReclaimedBy)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
@@ -1720,7 +1720,7 @@ func (m *PersonStandingResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *SpentRequest) SizeVT() (n int) {
+func (m *QuotaUsedRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1734,7 +1734,7 @@ func (m *SpentRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *SpentResponse) SizeVT() (n int) {
+func (m *QuotaUsedResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1747,7 +1747,7 @@ func (m *SpentResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *SpendRequest) SizeVT() (n int) {
+func (m *SpendQuotaRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1767,7 +1767,7 @@ func (m *SpendRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *SpendResponse) SizeVT() (n int) {
+func (m *SpendQuotaResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -1777,7 +1777,7 @@ func (m *SpendResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *SpentRation) SizeVT() (n int) {
+func (m *DailyQuota) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2236,7 +2236,7 @@ func (m *PersonItem) UnmarshalVT(dAtA []byte) error {
 			iNdEx = postIndex
 		case 10:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Named", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ContactName", wireType)
 			}
 			var msglen int
 			for shift := uint(0); ; shift += 7 {
@@ -2263,10 +2263,10 @@ func (m *PersonItem) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			if m.Named == nil {
-				m.Named = &PersonNamed{}
+			if m.ContactName == nil {
+				m.ContactName = &ContactName{}
 			}
-			if err := m.Named.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.ContactName.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -2674,7 +2674,7 @@ func (m *PersonPresence) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *PersonNamed) UnmarshalVT(dAtA []byte) error {
+func (m *ContactName) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2697,10 +2697,10 @@ func (m *PersonNamed) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: PersonNamed: wiretype end group for non-group")
+			return fmt.Errorf("proto: ContactName: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: PersonNamed: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ContactName: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -2789,7 +2789,7 @@ func (m *PersonNamed) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *LookRequest) UnmarshalVT(dAtA []byte) error {
+func (m *PreviewPersonRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2812,10 +2812,10 @@ func (m *LookRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: LookRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: PreviewPersonRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: LookRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: PreviewPersonRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -2910,7 +2910,7 @@ func (m *LookRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *LookResponse) UnmarshalVT(dAtA []byte) error {
+func (m *PreviewPersonResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -2933,10 +2933,10 @@ func (m *LookResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: LookResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: PreviewPersonResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: LookResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: PreviewPersonResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3432,7 +3432,7 @@ func (m *AcquaintedResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *PersonStandingRequest) UnmarshalVT(dAtA []byte) error {
+func (m *PersonStatusRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3455,10 +3455,10 @@ func (m *PersonStandingRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: PersonStandingRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: PersonStatusRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: PersonStandingRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: PersonStatusRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3547,7 +3547,7 @@ func (m *PersonStandingRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
+func (m *PersonStatusResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3570,10 +3570,10 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: PersonStandingResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: PersonStatusResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: PersonStandingResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: PersonStatusResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3658,9 +3658,9 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 			m.Knows = bool(v != 0)
 		case 5:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackAt", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ReclaimedAt", wireType)
 			}
-			m.TakenBackAt = 0
+			m.ReclaimedAt = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -3670,14 +3670,14 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.TakenBackAt |= int64(b&0x7F) << shift
+				m.ReclaimedAt |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
 		case 6:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field TakenBackBy", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ReclaimedBy", wireType)
 			}
 			var stringLen uint64
 			for shift := uint(0); ; shift += 7 {
@@ -3705,7 +3705,7 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.TakenBackBy = string(dAtA[iNdEx:postIndex])
+			m.ReclaimedBy = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
@@ -3729,7 +3729,7 @@ func (m *PersonStandingResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SpentRequest) UnmarshalVT(dAtA []byte) error {
+func (m *QuotaUsedRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3752,10 +3752,10 @@ func (m *SpentRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SpentRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: QuotaUsedRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SpentRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: QuotaUsedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3812,7 +3812,7 @@ func (m *SpentRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SpentResponse) UnmarshalVT(dAtA []byte) error {
+func (m *QuotaUsedResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3835,10 +3835,10 @@ func (m *SpentResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SpentResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: QuotaUsedResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SpentResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: QuotaUsedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3882,7 +3882,7 @@ func (m *SpentResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SpendRequest) UnmarshalVT(dAtA []byte) error {
+func (m *SpendQuotaRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3905,10 +3905,10 @@ func (m *SpendRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SpendRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: SpendQuotaRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SpendRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: SpendQuotaRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -4003,7 +4003,7 @@ func (m *SpendRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SpendResponse) UnmarshalVT(dAtA []byte) error {
+func (m *SpendQuotaResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4026,10 +4026,10 @@ func (m *SpendResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SpendResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: SpendQuotaResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SpendResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: SpendQuotaResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -4054,7 +4054,7 @@ func (m *SpendResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SpentRation) UnmarshalVT(dAtA []byte) error {
+func (m *DailyQuota) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -4077,10 +4077,10 @@ func (m *SpentRation) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SpentRation: wiretype end group for non-group")
+			return fmt.Errorf("proto: DailyQuota: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SpentRation: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DailyQuota: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:

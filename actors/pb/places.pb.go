@@ -595,7 +595,7 @@ func (x *Place) GetUntil() int64 {
 	return 0
 }
 
-type SettlePlaceRequest struct {
+type RefreshPlaceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Unfit         uint64                 `protobuf:"varint,1,opt,name=unfit,proto3" json:"unfit,omitempty"` // The number of a user who cannot have this place.
 	Gone          bool                   `protobuf:"varint,2,opt,name=gone,proto3" json:"gone,omitempty"`   // The place has gone, and the members do not know it yet.
@@ -603,20 +603,20 @@ type SettlePlaceRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettlePlaceRequest) Reset() {
-	*x = SettlePlaceRequest{}
+func (x *RefreshPlaceRequest) Reset() {
+	*x = RefreshPlaceRequest{}
 	mi := &file_actors_feature_places_places_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettlePlaceRequest) String() string {
+func (x *RefreshPlaceRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettlePlaceRequest) ProtoMessage() {}
+func (*RefreshPlaceRequest) ProtoMessage() {}
 
-func (x *SettlePlaceRequest) ProtoReflect() protoreflect.Message {
+func (x *RefreshPlaceRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_places_places_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -628,45 +628,45 @@ func (x *SettlePlaceRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettlePlaceRequest.ProtoReflect.Descriptor instead.
-func (*SettlePlaceRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RefreshPlaceRequest.ProtoReflect.Descriptor instead.
+func (*RefreshPlaceRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *SettlePlaceRequest) GetUnfit() uint64 {
+func (x *RefreshPlaceRequest) GetUnfit() uint64 {
 	if x != nil {
 		return x.Unfit
 	}
 	return 0
 }
 
-func (x *SettlePlaceRequest) GetGone() bool {
+func (x *RefreshPlaceRequest) GetGone() bool {
 	if x != nil {
 		return x.Gone
 	}
 	return false
 }
 
-type SettlePlaceResponse struct {
+type RefreshPlaceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettlePlaceResponse) Reset() {
-	*x = SettlePlaceResponse{}
+func (x *RefreshPlaceResponse) Reset() {
+	*x = RefreshPlaceResponse{}
 	mi := &file_actors_feature_places_places_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettlePlaceResponse) String() string {
+func (x *RefreshPlaceResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettlePlaceResponse) ProtoMessage() {}
+func (*RefreshPlaceResponse) ProtoMessage() {}
 
-func (x *SettlePlaceResponse) ProtoReflect() protoreflect.Message {
+func (x *RefreshPlaceResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_places_places_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -678,12 +678,12 @@ func (x *SettlePlaceResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettlePlaceResponse.ProtoReflect.Descriptor instead.
-func (*SettlePlaceResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RefreshPlaceResponse.ProtoReflect.Descriptor instead.
+func (*RefreshPlaceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{12}
 }
 
-type EnterPlaceRequest struct {
+type UpdateDistrictPlaceRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Rank           uint32                 `protobuf:"varint,2,opt,name=rank,proto3" json:"rank,omitempty"`
@@ -692,20 +692,20 @@ type EnterPlaceRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *EnterPlaceRequest) Reset() {
-	*x = EnterPlaceRequest{}
+func (x *UpdateDistrictPlaceRequest) Reset() {
+	*x = UpdateDistrictPlaceRequest{}
 	mi := &file_actors_feature_places_places_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EnterPlaceRequest) String() string {
+func (x *UpdateDistrictPlaceRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EnterPlaceRequest) ProtoMessage() {}
+func (*UpdateDistrictPlaceRequest) ProtoMessage() {}
 
-func (x *EnterPlaceRequest) ProtoReflect() protoreflect.Message {
+func (x *UpdateDistrictPlaceRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_places_places_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -717,52 +717,52 @@ func (x *EnterPlaceRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EnterPlaceRequest.ProtoReflect.Descriptor instead.
-func (*EnterPlaceRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDistrictPlaceRequest.ProtoReflect.Descriptor instead.
+func (*UpdateDistrictPlaceRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *EnterPlaceRequest) GetConversationId() uint64 {
+func (x *UpdateDistrictPlaceRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *EnterPlaceRequest) GetRank() uint32 {
+func (x *UpdateDistrictPlaceRequest) GetRank() uint32 {
 	if x != nil {
 		return x.Rank
 	}
 	return 0
 }
 
-func (x *EnterPlaceRequest) GetGone() bool {
+func (x *UpdateDistrictPlaceRequest) GetGone() bool {
 	if x != nil {
 		return x.Gone
 	}
 	return false
 }
 
-type EnterPlaceResponse struct {
+type UpdateDistrictPlaceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *EnterPlaceResponse) Reset() {
-	*x = EnterPlaceResponse{}
+func (x *UpdateDistrictPlaceResponse) Reset() {
+	*x = UpdateDistrictPlaceResponse{}
 	mi := &file_actors_feature_places_places_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *EnterPlaceResponse) String() string {
+func (x *UpdateDistrictPlaceResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*EnterPlaceResponse) ProtoMessage() {}
+func (*UpdateDistrictPlaceResponse) ProtoMessage() {}
 
-func (x *EnterPlaceResponse) ProtoReflect() protoreflect.Message {
+func (x *UpdateDistrictPlaceResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_places_places_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -774,8 +774,8 @@ func (x *EnterPlaceResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use EnterPlaceResponse.ProtoReflect.Descriptor instead.
-func (*EnterPlaceResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateDistrictPlaceResponse.ProtoReflect.Descriptor instead.
+func (*UpdateDistrictPlaceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{14}
 }
 
@@ -905,8 +905,8 @@ func (*PlaceChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{17}
 }
 
-// Placed is where a conversation is on the map. The point may be the home of whoever has put it there, so it is their data.
-type Placed struct {
+// PlaceLocation is where a conversation is on the map. The point may be the home of whoever has put it there, so it is their data.
+type PlaceLocation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Latitude      float64                `protobuf:"fixed64,2,opt,name=latitude,proto3" json:"latitude,omitempty"`
@@ -917,20 +917,20 @@ type Placed struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Placed) Reset() {
-	*x = Placed{}
+func (x *PlaceLocation) Reset() {
+	*x = PlaceLocation{}
 	mi := &file_actors_feature_places_places_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Placed) String() string {
+func (x *PlaceLocation) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Placed) ProtoMessage() {}
+func (*PlaceLocation) ProtoMessage() {}
 
-func (x *Placed) ProtoReflect() protoreflect.Message {
+func (x *PlaceLocation) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_places_places_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -942,40 +942,40 @@ func (x *Placed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Placed.ProtoReflect.Descriptor instead.
-func (*Placed) Descriptor() ([]byte, []int) {
+// Deprecated: Use PlaceLocation.ProtoReflect.Descriptor instead.
+func (*PlaceLocation) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *Placed) GetUserId() string {
+func (x *PlaceLocation) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *Placed) GetLatitude() float64 {
+func (x *PlaceLocation) GetLatitude() float64 {
 	if x != nil {
 		return x.Latitude
 	}
 	return 0
 }
 
-func (x *Placed) GetLongitude() float64 {
+func (x *PlaceLocation) GetLongitude() float64 {
 	if x != nil {
 		return x.Longitude
 	}
 	return 0
 }
 
-func (x *Placed) GetUntil() int64 {
+func (x *PlaceLocation) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *Placed) GetRank() uint32 {
+func (x *PlaceLocation) GetRank() uint32 {
 	if x != nil {
 		return x.Rank
 	}
@@ -1095,37 +1095,37 @@ const file_actors_feature_places_places_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x01(\rR\amembers\x12\x1a\n" +
 	"\blatitude\x18\x05 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x06 \x01(\x01R\tlongitude\x12\x14\n" +
-	"\x05until\x18\a \x01(\x03R\x05until\">\n" +
-	"\x12SettlePlaceRequest\x12\x14\n" +
+	"\x05until\x18\a \x01(\x03R\x05until\"?\n" +
+	"\x13RefreshPlaceRequest\x12\x14\n" +
 	"\x05unfit\x18\x01 \x01(\x04R\x05unfit\x12\x12\n" +
-	"\x04gone\x18\x02 \x01(\bR\x04gone\"\x15\n" +
-	"\x13SettlePlaceResponse\"d\n" +
-	"\x11EnterPlaceRequest\x12'\n" +
+	"\x04gone\x18\x02 \x01(\bR\x04gone\"\x16\n" +
+	"\x14RefreshPlaceResponse\"m\n" +
+	"\x1aUpdateDistrictPlaceRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04rank\x18\x02 \x01(\rR\x04rank\x12\x12\n" +
-	"\x04gone\x18\x03 \x01(\bR\x04gone\"\x14\n" +
-	"\x12EnterPlaceResponse\"P\n" +
+	"\x04gone\x18\x03 \x01(\bR\x04gone\"\x1d\n" +
+	"\x1bUpdateDistrictPlaceResponse\"P\n" +
 	"\x11CountPlaceRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04gone\x18\x02 \x01(\bR\x04gone\"\x14\n" +
 	"\x12CountPlaceResponse\"\x1b\n" +
-	"\fPlaceChanged:\v\x92\xb5\x18\a\b\x80\x04\x10\x02\x18\x01\"\x81\x02\n" +
-	"\x06Placed\x12\x17\n" +
+	"\fPlaceChanged:\v\x92\xb5\x18\a\b\x80\x04\x10\x02\x18\x01\"\x88\x02\n" +
+	"\rPlaceLocation\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\blatitude\x18\x02 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x03 \x01(\x01R\tlongitude\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\x04rank\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank:t\x9a\xb5\x18p\b\xb0\x02\x1aBto show a group or a channel on the map, where the user has put it*\x18conversations/<id>/place0\x01@\x01X\x01j\auser_id\"l\n" +
 	"\rDistrictPlace:[\x9a\xb5\x18W\b\xb1\x02\x1a4to list the groups and channels in a part of the map0\x03@\x01J\x02\a\x04R\x04rankR\fconversationX\x01\"c\n" +
-	"\bOwnPlace:W\x9a\xb5\x18S\b\xb2\x02\x1a=to limit how many groups and channels the user has on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xbd\x05\n" +
+	"\bOwnPlace:W\x9a\xb5\x18S\b\xb2\x02\x1a=to limit how many groups and channels the user has on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xdb\x05\n" +
 	"\x06Places\x12U\n" +
 	"\x03Put\x12\x18.kith.v1.PutPlaceRequest\x1a\x19.kith.v1.PutPlaceResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12b\n" +
 	"\x06Remove\x12\x1b.kith.v1.RemovePlaceRequest\x1a\x1c.kith.v1.RemovePlaceResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetPlaceRequest\x1a\x19.kith.v1.GetPlaceResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
 	"\x06Around\x12\x1c.kith.v1.AroundPlacesRequest\x1a\x1d.kith.v1.AroundPlacesResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict@\x01p\x05\x90\x02\x01\x12I\n" +
-	"\x03Own\x12\x19.kith.v1.OwnPlacesRequest\x1a\x1a.kith.v1.OwnPlacesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Q\n" +
-	"\x06Settle\x12\x1b.kith.v1.SettlePlaceRequest\x1a\x1c.kith.v1.SettlePlaceResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12N\n" +
-	"\x05Enter\x12\x1a.kith.v1.EnterPlaceRequest\x1a\x1b.kith.v1.EnterPlaceResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12N\n" +
+	"\x03Own\x12\x19.kith.v1.OwnPlacesRequest\x1a\x1a.kith.v1.OwnPlacesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12T\n" +
+	"\aRefresh\x12\x1c.kith.v1.RefreshPlaceRequest\x1a\x1d.kith.v1.RefreshPlaceResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12i\n" +
+	"\x0eUpdateDistrict\x12#.kith.v1.UpdateDistrictPlaceRequest\x1a$.kith.v1.UpdateDistrictPlaceResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12N\n" +
 	"\x05Count\x12\x1a.kith.v1.CountPlaceRequest\x1a\x1b.kith.v1.CountPlaceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1142,28 +1142,28 @@ func file_actors_feature_places_places_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_places_places_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_feature_places_places_proto_goTypes = []any{
-	(*PutPlaceRequest)(nil),      // 0: kith.v1.PutPlaceRequest
-	(*PutPlaceResponse)(nil),     // 1: kith.v1.PutPlaceResponse
-	(*RemovePlaceRequest)(nil),   // 2: kith.v1.RemovePlaceRequest
-	(*RemovePlaceResponse)(nil),  // 3: kith.v1.RemovePlaceResponse
-	(*GetPlaceRequest)(nil),      // 4: kith.v1.GetPlaceRequest
-	(*GetPlaceResponse)(nil),     // 5: kith.v1.GetPlaceResponse
-	(*AroundPlacesRequest)(nil),  // 6: kith.v1.AroundPlacesRequest
-	(*AroundPlacesResponse)(nil), // 7: kith.v1.AroundPlacesResponse
-	(*OwnPlacesRequest)(nil),     // 8: kith.v1.OwnPlacesRequest
-	(*OwnPlacesResponse)(nil),    // 9: kith.v1.OwnPlacesResponse
-	(*Place)(nil),                // 10: kith.v1.Place
-	(*SettlePlaceRequest)(nil),   // 11: kith.v1.SettlePlaceRequest
-	(*SettlePlaceResponse)(nil),  // 12: kith.v1.SettlePlaceResponse
-	(*EnterPlaceRequest)(nil),    // 13: kith.v1.EnterPlaceRequest
-	(*EnterPlaceResponse)(nil),   // 14: kith.v1.EnterPlaceResponse
-	(*CountPlaceRequest)(nil),    // 15: kith.v1.CountPlaceRequest
-	(*CountPlaceResponse)(nil),   // 16: kith.v1.CountPlaceResponse
-	(*PlaceChanged)(nil),         // 17: kith.v1.PlaceChanged
-	(*Placed)(nil),               // 18: kith.v1.Placed
-	(*DistrictPlace)(nil),        // 19: kith.v1.DistrictPlace
-	(*OwnPlace)(nil),             // 20: kith.v1.OwnPlace
-	(Conversation_Type)(0),       // 21: kith.v1.Conversation.Type
+	(*PutPlaceRequest)(nil),             // 0: kith.v1.PutPlaceRequest
+	(*PutPlaceResponse)(nil),            // 1: kith.v1.PutPlaceResponse
+	(*RemovePlaceRequest)(nil),          // 2: kith.v1.RemovePlaceRequest
+	(*RemovePlaceResponse)(nil),         // 3: kith.v1.RemovePlaceResponse
+	(*GetPlaceRequest)(nil),             // 4: kith.v1.GetPlaceRequest
+	(*GetPlaceResponse)(nil),            // 5: kith.v1.GetPlaceResponse
+	(*AroundPlacesRequest)(nil),         // 6: kith.v1.AroundPlacesRequest
+	(*AroundPlacesResponse)(nil),        // 7: kith.v1.AroundPlacesResponse
+	(*OwnPlacesRequest)(nil),            // 8: kith.v1.OwnPlacesRequest
+	(*OwnPlacesResponse)(nil),           // 9: kith.v1.OwnPlacesResponse
+	(*Place)(nil),                       // 10: kith.v1.Place
+	(*RefreshPlaceRequest)(nil),         // 11: kith.v1.RefreshPlaceRequest
+	(*RefreshPlaceResponse)(nil),        // 12: kith.v1.RefreshPlaceResponse
+	(*UpdateDistrictPlaceRequest)(nil),  // 13: kith.v1.UpdateDistrictPlaceRequest
+	(*UpdateDistrictPlaceResponse)(nil), // 14: kith.v1.UpdateDistrictPlaceResponse
+	(*CountPlaceRequest)(nil),           // 15: kith.v1.CountPlaceRequest
+	(*CountPlaceResponse)(nil),          // 16: kith.v1.CountPlaceResponse
+	(*PlaceChanged)(nil),                // 17: kith.v1.PlaceChanged
+	(*PlaceLocation)(nil),               // 18: kith.v1.PlaceLocation
+	(*DistrictPlace)(nil),               // 19: kith.v1.DistrictPlace
+	(*OwnPlace)(nil),                    // 20: kith.v1.OwnPlace
+	(Conversation_Type)(0),              // 21: kith.v1.Conversation.Type
 }
 var file_actors_feature_places_places_proto_depIdxs = []int32{
 	10, // 0: kith.v1.GetPlaceResponse.place:type_name -> kith.v1.Place
@@ -1174,16 +1174,16 @@ var file_actors_feature_places_places_proto_depIdxs = []int32{
 	4,  // 5: kith.v1.Places.Get:input_type -> kith.v1.GetPlaceRequest
 	6,  // 6: kith.v1.Places.Around:input_type -> kith.v1.AroundPlacesRequest
 	8,  // 7: kith.v1.Places.Own:input_type -> kith.v1.OwnPlacesRequest
-	11, // 8: kith.v1.Places.Settle:input_type -> kith.v1.SettlePlaceRequest
-	13, // 9: kith.v1.Places.Enter:input_type -> kith.v1.EnterPlaceRequest
+	11, // 8: kith.v1.Places.Refresh:input_type -> kith.v1.RefreshPlaceRequest
+	13, // 9: kith.v1.Places.UpdateDistrict:input_type -> kith.v1.UpdateDistrictPlaceRequest
 	15, // 10: kith.v1.Places.Count:input_type -> kith.v1.CountPlaceRequest
 	1,  // 11: kith.v1.Places.Put:output_type -> kith.v1.PutPlaceResponse
 	3,  // 12: kith.v1.Places.Remove:output_type -> kith.v1.RemovePlaceResponse
 	5,  // 13: kith.v1.Places.Get:output_type -> kith.v1.GetPlaceResponse
 	7,  // 14: kith.v1.Places.Around:output_type -> kith.v1.AroundPlacesResponse
 	9,  // 15: kith.v1.Places.Own:output_type -> kith.v1.OwnPlacesResponse
-	12, // 16: kith.v1.Places.Settle:output_type -> kith.v1.SettlePlaceResponse
-	14, // 17: kith.v1.Places.Enter:output_type -> kith.v1.EnterPlaceResponse
+	12, // 16: kith.v1.Places.Refresh:output_type -> kith.v1.RefreshPlaceResponse
+	14, // 17: kith.v1.Places.UpdateDistrict:output_type -> kith.v1.UpdateDistrictPlaceResponse
 	16, // 18: kith.v1.Places.Count:output_type -> kith.v1.CountPlaceResponse
 	11, // [11:19] is the sub-list for method output_type
 	3,  // [3:11] is the sub-list for method input_type

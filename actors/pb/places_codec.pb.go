@@ -97,42 +97,44 @@ func (m *Place) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMars
 func (m *Place) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Place) CloneVT() *Place                              { return ProtoClone(m).(*Place) }
 
-func (m *SettlePlaceRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SettlePlaceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettlePlaceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RefreshPlaceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RefreshPlaceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RefreshPlaceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettlePlaceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettlePlaceRequest) CloneVT() *SettlePlaceRequest {
-	return ProtoClone(m).(*SettlePlaceRequest)
+func (m *RefreshPlaceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RefreshPlaceRequest) CloneVT() *RefreshPlaceRequest {
+	return ProtoClone(m).(*RefreshPlaceRequest)
 }
 
-func (m *SettlePlaceResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SettlePlaceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettlePlaceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RefreshPlaceResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RefreshPlaceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RefreshPlaceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettlePlaceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettlePlaceResponse) CloneVT() *SettlePlaceResponse {
-	return ProtoClone(m).(*SettlePlaceResponse)
+func (m *RefreshPlaceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RefreshPlaceResponse) CloneVT() *RefreshPlaceResponse {
+	return ProtoClone(m).(*RefreshPlaceResponse)
 }
 
-func (m *EnterPlaceRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *EnterPlaceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EnterPlaceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateDistrictPlaceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDistrictPlaceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDistrictPlaceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EnterPlaceRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *EnterPlaceRequest) CloneVT() *EnterPlaceRequest { return ProtoClone(m).(*EnterPlaceRequest) }
+func (m *UpdateDistrictPlaceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDistrictPlaceRequest) CloneVT() *UpdateDistrictPlaceRequest {
+	return ProtoClone(m).(*UpdateDistrictPlaceRequest)
+}
 
-func (m *EnterPlaceResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *EnterPlaceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *EnterPlaceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateDistrictPlaceResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateDistrictPlaceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateDistrictPlaceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *EnterPlaceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *EnterPlaceResponse) CloneVT() *EnterPlaceResponse {
-	return ProtoClone(m).(*EnterPlaceResponse)
+func (m *UpdateDistrictPlaceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateDistrictPlaceResponse) CloneVT() *UpdateDistrictPlaceResponse {
+	return ProtoClone(m).(*UpdateDistrictPlaceResponse)
 }
 
 func (m *CountPlaceRequest) SizeVT() int                { return ProtoSize(m) }
@@ -159,11 +161,11 @@ func (m *PlaceChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *PlaceChanged) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *PlaceChanged) CloneVT() *PlaceChanged                       { return ProtoClone(m).(*PlaceChanged) }
 
-func (m *Placed) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Placed) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Placed) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Placed) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Placed) CloneVT() *Placed                             { return ProtoClone(m).(*Placed) }
+func (m *PlaceLocation) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PlaceLocation) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PlaceLocation) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PlaceLocation) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PlaceLocation) CloneVT() *PlaceLocation                      { return ProtoClone(m).(*PlaceLocation) }
 
 func (m *DistrictPlace) SizeVT() int                                  { return ProtoSize(m) }
 func (m *DistrictPlace) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

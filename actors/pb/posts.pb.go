@@ -929,7 +929,7 @@ func (x *PostViewerResponse) GetMark() []byte {
 	return nil
 }
 
-type PostStandingRequest struct {
+type PostAccessRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -938,20 +938,20 @@ type PostStandingRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *PostStandingRequest) Reset() {
-	*x = PostStandingRequest{}
+func (x *PostAccessRequest) Reset() {
+	*x = PostAccessRequest{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PostStandingRequest) String() string {
+func (x *PostAccessRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PostStandingRequest) ProtoMessage() {}
+func (*PostAccessRequest) ProtoMessage() {}
 
-func (x *PostStandingRequest) ProtoReflect() protoreflect.Message {
+func (x *PostAccessRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -963,33 +963,33 @@ func (x *PostStandingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PostStandingRequest.ProtoReflect.Descriptor instead.
-func (*PostStandingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use PostAccessRequest.ProtoReflect.Descriptor instead.
+func (*PostAccessRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *PostStandingRequest) GetConversationId() uint64 {
+func (x *PostAccessRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *PostStandingRequest) GetSeq() uint64 {
+func (x *PostAccessRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *PostStandingRequest) GetUserId() string {
+func (x *PostAccessRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type PostStandingResponse struct {
+type PostAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                  // They may read the post. Otherwise the other fields are empty.
 	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                // Of the tribe or the page.
@@ -1000,27 +1000,27 @@ type PostStandingResponse struct {
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
 	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
 	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
-	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`                     // Of the member.
-	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`                   // As in PostSettings.
-	ForFewer      bool                   `protobuf:"varint,12,opt,name=for_fewer,json=forFewer,proto3" json:"for_fewer,omitempty"` // The post is not for all members.
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`         // Of the member.
+	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // As in PostSettings.
+	Restricted    bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // The post is not for all members.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PostStandingResponse) Reset() {
-	*x = PostStandingResponse{}
+func (x *PostAccessResponse) Reset() {
+	*x = PostAccessResponse{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PostStandingResponse) String() string {
+func (x *PostAccessResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PostStandingResponse) ProtoMessage() {}
+func (*PostAccessResponse) ProtoMessage() {}
 
-func (x *PostStandingResponse) ProtoReflect() protoreflect.Message {
+func (x *PostAccessResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1032,96 +1032,96 @@ func (x *PostStandingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PostStandingResponse.ProtoReflect.Descriptor instead.
-func (*PostStandingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use PostAccessResponse.ProtoReflect.Descriptor instead.
+func (*PostAccessResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *PostStandingResponse) GetReads() bool {
+func (x *PostAccessResponse) GetReads() bool {
 	if x != nil {
 		return x.Reads
 	}
 	return false
 }
 
-func (x *PostStandingResponse) GetMember() bool {
+func (x *PostAccessResponse) GetMember() bool {
 	if x != nil {
 		return x.Member
 	}
 	return false
 }
 
-func (x *PostStandingResponse) GetModerates() bool {
+func (x *PostAccessResponse) GetModerates() bool {
 	if x != nil {
 		return x.Moderates
 	}
 	return false
 }
 
-func (x *PostStandingResponse) GetRights() []Right_Kind {
+func (x *PostAccessResponse) GetRights() []Right_Kind {
 	if x != nil {
 		return x.Rights
 	}
 	return nil
 }
 
-func (x *PostStandingResponse) GetRefusal() string {
+func (x *PostAccessResponse) GetRefusal() string {
 	if x != nil {
 		return x.Refusal
 	}
 	return ""
 }
 
-func (x *PostStandingResponse) GetAuthor() string {
+func (x *PostAccessResponse) GetAuthor() string {
 	if x != nil {
 		return x.Author
 	}
 	return ""
 }
 
-func (x *PostStandingResponse) GetMembers() uint32 {
+func (x *PostAccessResponse) GetMembers() uint32 {
 	if x != nil {
 		return x.Members
 	}
 	return 0
 }
 
-func (x *PostStandingResponse) GetClosed() bool {
+func (x *PostAccessResponse) GetClosed() bool {
 	if x != nil {
 		return x.Closed
 	}
 	return false
 }
 
-func (x *PostStandingResponse) GetPage() bool {
+func (x *PostAccessResponse) GetPage() bool {
 	if x != nil {
 		return x.Page
 	}
 	return false
 }
 
-func (x *PostStandingResponse) GetNumber() uint32 {
+func (x *PostAccessResponse) GetNumber() uint32 {
 	if x != nil {
 		return x.Number
 	}
 	return 0
 }
 
-func (x *PostStandingResponse) GetWidened() uint32 {
+func (x *PostAccessResponse) GetWidened() uint32 {
 	if x != nil {
 		return x.Widened
 	}
 	return 0
 }
 
-func (x *PostStandingResponse) GetForFewer() bool {
+func (x *PostAccessResponse) GetRestricted() bool {
 	if x != nil {
-		return x.ForFewer
+		return x.Restricted
 	}
 	return false
 }
 
-type PostShownRequest struct {
+type MayReadPostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Author        string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
 	Reader        string                 `protobuf:"bytes,2,opt,name=reader,proto3" json:"reader,omitempty"`
@@ -1130,20 +1130,20 @@ type PostShownRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PostShownRequest) Reset() {
-	*x = PostShownRequest{}
+func (x *MayReadPostRequest) Reset() {
+	*x = MayReadPostRequest{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PostShownRequest) String() string {
+func (x *MayReadPostRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PostShownRequest) ProtoMessage() {}
+func (*MayReadPostRequest) ProtoMessage() {}
 
-func (x *PostShownRequest) ProtoReflect() protoreflect.Message {
+func (x *MayReadPostRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1155,53 +1155,53 @@ func (x *PostShownRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PostShownRequest.ProtoReflect.Descriptor instead.
-func (*PostShownRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayReadPostRequest.ProtoReflect.Descriptor instead.
+func (*MayReadPostRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *PostShownRequest) GetAuthor() string {
+func (x *MayReadPostRequest) GetAuthor() string {
 	if x != nil {
 		return x.Author
 	}
 	return ""
 }
 
-func (x *PostShownRequest) GetReader() string {
+func (x *MayReadPostRequest) GetReader() string {
 	if x != nil {
 		return x.Reader
 	}
 	return ""
 }
 
-func (x *PostShownRequest) GetKind() Readers_Kind {
+func (x *MayReadPostRequest) GetKind() Readers_Kind {
 	if x != nil {
 		return x.Kind
 	}
 	return Readers_KIND_UNSPECIFIED
 }
 
-type PostShownResponse struct {
+type MayReadPostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PostShownResponse) Reset() {
-	*x = PostShownResponse{}
+func (x *MayReadPostResponse) Reset() {
+	*x = MayReadPostResponse{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PostShownResponse) String() string {
+func (x *MayReadPostResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PostShownResponse) ProtoMessage() {}
+func (*MayReadPostResponse) ProtoMessage() {}
 
-func (x *PostShownResponse) ProtoReflect() protoreflect.Message {
+func (x *MayReadPostResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1213,38 +1213,38 @@ func (x *PostShownResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PostShownResponse.ProtoReflect.Descriptor instead.
-func (*PostShownResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayReadPostResponse.ProtoReflect.Descriptor instead.
+func (*MayReadPostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *PostShownResponse) GetYes() bool {
+func (x *MayReadPostResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type CircleRequest struct {
+type AuthorAudienceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CircleRequest) Reset() {
-	*x = CircleRequest{}
+func (x *AuthorAudienceRequest) Reset() {
+	*x = AuthorAudienceRequest{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CircleRequest) String() string {
+func (x *AuthorAudienceRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CircleRequest) ProtoMessage() {}
+func (*AuthorAudienceRequest) ProtoMessage() {}
 
-func (x *CircleRequest) ProtoReflect() protoreflect.Message {
+func (x *AuthorAudienceRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1256,12 +1256,12 @@ func (x *CircleRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CircleRequest.ProtoReflect.Descriptor instead.
-func (*CircleRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AuthorAudienceRequest.ProtoReflect.Descriptor instead.
+func (*AuthorAudienceRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{19}
 }
 
-type CircleResponse struct {
+type AuthorAudienceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Friends       uint32                 `protobuf:"varint,1,opt,name=friends,proto3" json:"friends,omitempty"`
 	Public        bool                   `protobuf:"varint,2,opt,name=public,proto3" json:"public,omitempty"`
@@ -1269,20 +1269,20 @@ type CircleResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CircleResponse) Reset() {
-	*x = CircleResponse{}
+func (x *AuthorAudienceResponse) Reset() {
+	*x = AuthorAudienceResponse{}
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CircleResponse) String() string {
+func (x *AuthorAudienceResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CircleResponse) ProtoMessage() {}
+func (*AuthorAudienceResponse) ProtoMessage() {}
 
-func (x *CircleResponse) ProtoReflect() protoreflect.Message {
+func (x *AuthorAudienceResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_posts_posts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1294,19 +1294,19 @@ func (x *CircleResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CircleResponse.ProtoReflect.Descriptor instead.
-func (*CircleResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AuthorAudienceResponse.ProtoReflect.Descriptor instead.
+func (*AuthorAudienceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *CircleResponse) GetFriends() uint32 {
+func (x *AuthorAudienceResponse) GetFriends() uint32 {
 	if x != nil {
 		return x.Friends
 	}
 	return 0
 }
 
-func (x *CircleResponse) GetPublic() bool {
+func (x *AuthorAudienceResponse) GetPublic() bool {
 	if x != nil {
 		return x.Public
 	}
@@ -1838,12 +1838,12 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x11ViewPostsResponse\"\x13\n" +
 	"\x11PostViewerRequest\"(\n" +
 	"\x12PostViewerResponse\x12\x12\n" +
-	"\x04mark\x18\x01 \x01(\fR\x04mark\"i\n" +
-	"\x13PostStandingRequest\x12'\n" +
+	"\x04mark\x18\x01 \x01(\fR\x04mark\"g\n" +
+	"\x11PostAccessRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xd6\x02\n" +
-	"\x14PostStandingResponse\x12\x14\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xd7\x02\n" +
+	"\x12PostAccessResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
 	"\tmoderates\x18\x03 \x01(\bR\tmoderates\x12+\n" +
@@ -1855,16 +1855,18 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x04page\x18\t \x01(\bR\x04page\x12\x16\n" +
 	"\x06number\x18\n" +
 	" \x01(\rR\x06number\x12\x18\n" +
-	"\awidened\x18\v \x01(\rR\awidened\x12\x1b\n" +
-	"\tfor_fewer\x18\f \x01(\bR\bforFewer\"m\n" +
-	"\x10PostShownRequest\x12\x16\n" +
+	"\awidened\x18\v \x01(\rR\awidened\x12\x1e\n" +
+	"\n" +
+	"restricted\x18\f \x01(\bR\n" +
+	"restricted\"o\n" +
+	"\x12MayReadPostRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
-	"\x04kind\x18\x03 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\"%\n" +
-	"\x11PostShownResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x0f\n" +
-	"\rCircleRequest\"B\n" +
-	"\x0eCircleResponse\x12\x18\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\"'\n" +
+	"\x13MayReadPostResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x17\n" +
+	"\x15AuthorAudienceRequest\"J\n" +
+	"\x16AuthorAudienceResponse\x12\x18\n" +
 	"\afriends\x18\x01 \x01(\rR\afriends\x12\x16\n" +
 	"\x06public\x18\x02 \x01(\bR\x06public\"A\n" +
 	"\x10FollowingRequest\x12\x14\n" +
@@ -1893,7 +1895,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\n" +
 	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x02\"R\n" +
 	"\vPostViewers\x12\x14\n" +
-	"\x05least\x18\x01 \x03(\aR\x05least:-\x9a\xb5\x18)\b\xcc\x03\x1a\x1bto count the views of posts0\x03@\x01J\x01\x01X\x022\xc9\b\n" +
+	"\x05least\x18\x01 \x03(\aR\x05least:-\x9a\xb5\x18)\b\xcc\x03\x1a\x1bto count the views of posts0\x03@\x01J\x01\x01X\x022\xe1\b\n" +
 	"\x05Posts\x12[\n" +
 	"\x04List\x12\x19.kith.v1.ListPostsRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\bOfPerson\x12\x1d.kith.v1.PostsOfPersonRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12V\n" +
@@ -1901,10 +1903,10 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\bAudience\x12\x1c.kith.v1.PostAudienceRequest\x1a\x1d.kith.v1.PostAudienceResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
 	"\x06Change\x12\x1a.kith.v1.ChangePostRequest\x1a\x1b.kith.v1.ChangePostResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12[\n" +
 	"\x04View\x12\x19.kith.v1.ViewPostsRequest\x1a\x1a.kith.v1.ViewPostsResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x12P\n" +
-	"\x06Viewer\x12\x1a.kith.v1.PostViewerRequest\x1a\x1b.kith.v1.PostViewerResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12g\n" +
-	"\bStanding\x12\x1c.kith.v1.PostStandingRequest\x1a\x1d.kith.v1.PostStandingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12U\n" +
-	"\x05Shown\x12\x19.kith.v1.PostShownRequest\x1a\x1a.kith.v1.PostShownResponse\"\x15\x8a\xb5\x18\x0e\b\x01\x12\x06author(\x01@\x01\x90\x02\x01\x12H\n" +
-	"\x06Circle\x12\x16.kith.v1.CircleRequest\x1a\x17.kith.v1.CircleResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\x06Viewer\x12\x1a.kith.v1.PostViewerRequest\x1a\x1b.kith.v1.PostViewerResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\x06Access\x12\x1a.kith.v1.PostAccessRequest\x1a\x1b.kith.v1.PostAccessResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
+	"\aMayRead\x12\x1b.kith.v1.MayReadPostRequest\x1a\x1c.kith.v1.MayReadPostResponse\"\x15\x8a\xb5\x18\x0e\b\x01\x12\x06author(\x01@\x01\x90\x02\x01\x12`\n" +
+	"\x0eAuthorAudience\x12\x1e.kith.v1.AuthorAudienceRequest\x1a\x1f.kith.v1.AuthorAudienceResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\tFollowing\x12\x19.kith.v1.FollowingRequest\x1a\x1a.kith.v1.FollowingResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x90\x02\x01\x12P\n" +
 	"\tUntagPage\x12\x19.kith.v1.UntagPageRequest\x1a\x1a.kith.v1.UntagPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -1922,44 +1924,44 @@ func file_actors_feature_posts_posts_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_posts_posts_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_actors_feature_posts_posts_proto_goTypes = []any{
-	(*PostItem)(nil),             // 0: kith.v1.PostItem
-	(*ListPostsRequest)(nil),     // 1: kith.v1.ListPostsRequest
-	(*PostsOfPersonRequest)(nil), // 2: kith.v1.PostsOfPersonRequest
-	(*ListPostsResponse)(nil),    // 3: kith.v1.ListPostsResponse
-	(*GetPostRequest)(nil),       // 4: kith.v1.GetPostRequest
-	(*GetPostResponse)(nil),      // 5: kith.v1.GetPostResponse
-	(*PostAudienceRequest)(nil),  // 6: kith.v1.PostAudienceRequest
-	(*PostAudienceResponse)(nil), // 7: kith.v1.PostAudienceResponse
-	(*AudienceItem)(nil),         // 8: kith.v1.AudienceItem
-	(*ChangePostRequest)(nil),    // 9: kith.v1.ChangePostRequest
-	(*ChangePostResponse)(nil),   // 10: kith.v1.ChangePostResponse
-	(*ViewPostsRequest)(nil),     // 11: kith.v1.ViewPostsRequest
-	(*ViewPostsResponse)(nil),    // 12: kith.v1.ViewPostsResponse
-	(*PostViewerRequest)(nil),    // 13: kith.v1.PostViewerRequest
-	(*PostViewerResponse)(nil),   // 14: kith.v1.PostViewerResponse
-	(*PostStandingRequest)(nil),  // 15: kith.v1.PostStandingRequest
-	(*PostStandingResponse)(nil), // 16: kith.v1.PostStandingResponse
-	(*PostShownRequest)(nil),     // 17: kith.v1.PostShownRequest
-	(*PostShownResponse)(nil),    // 18: kith.v1.PostShownResponse
-	(*CircleRequest)(nil),        // 19: kith.v1.CircleRequest
-	(*CircleResponse)(nil),       // 20: kith.v1.CircleResponse
-	(*FollowingRequest)(nil),     // 21: kith.v1.FollowingRequest
-	(*FollowingResponse)(nil),    // 22: kith.v1.FollowingResponse
-	(*UntagPageRequest)(nil),     // 23: kith.v1.UntagPageRequest
-	(*UntagPageResponse)(nil),    // 24: kith.v1.UntagPageResponse
-	(*PostChanged)(nil),          // 25: kith.v1.PostChanged
-	(*PostSettings)(nil),         // 26: kith.v1.PostSettings
-	(*PostTags)(nil),             // 27: kith.v1.PostTags
-	(*TaggedPost)(nil),           // 28: kith.v1.TaggedPost
-	(*PostViewers)(nil),          // 29: kith.v1.PostViewers
-	(Role)(0),                    // 30: kith.v1.Role
-	(*Content)(nil),              // 31: kith.v1.Content
-	(*Readers)(nil),              // 32: kith.v1.Readers
-	(*CommentItem)(nil),          // 33: kith.v1.CommentItem
-	(*Forwarded)(nil),            // 34: kith.v1.Forwarded
-	(*Generated)(nil),            // 35: kith.v1.Generated
-	(Readers_Kind)(0),            // 36: kith.v1.Readers.Kind
-	(Right_Kind)(0),              // 37: kith.v1.Right.Kind
+	(*PostItem)(nil),               // 0: kith.v1.PostItem
+	(*ListPostsRequest)(nil),       // 1: kith.v1.ListPostsRequest
+	(*PostsOfPersonRequest)(nil),   // 2: kith.v1.PostsOfPersonRequest
+	(*ListPostsResponse)(nil),      // 3: kith.v1.ListPostsResponse
+	(*GetPostRequest)(nil),         // 4: kith.v1.GetPostRequest
+	(*GetPostResponse)(nil),        // 5: kith.v1.GetPostResponse
+	(*PostAudienceRequest)(nil),    // 6: kith.v1.PostAudienceRequest
+	(*PostAudienceResponse)(nil),   // 7: kith.v1.PostAudienceResponse
+	(*AudienceItem)(nil),           // 8: kith.v1.AudienceItem
+	(*ChangePostRequest)(nil),      // 9: kith.v1.ChangePostRequest
+	(*ChangePostResponse)(nil),     // 10: kith.v1.ChangePostResponse
+	(*ViewPostsRequest)(nil),       // 11: kith.v1.ViewPostsRequest
+	(*ViewPostsResponse)(nil),      // 12: kith.v1.ViewPostsResponse
+	(*PostViewerRequest)(nil),      // 13: kith.v1.PostViewerRequest
+	(*PostViewerResponse)(nil),     // 14: kith.v1.PostViewerResponse
+	(*PostAccessRequest)(nil),      // 15: kith.v1.PostAccessRequest
+	(*PostAccessResponse)(nil),     // 16: kith.v1.PostAccessResponse
+	(*MayReadPostRequest)(nil),     // 17: kith.v1.MayReadPostRequest
+	(*MayReadPostResponse)(nil),    // 18: kith.v1.MayReadPostResponse
+	(*AuthorAudienceRequest)(nil),  // 19: kith.v1.AuthorAudienceRequest
+	(*AuthorAudienceResponse)(nil), // 20: kith.v1.AuthorAudienceResponse
+	(*FollowingRequest)(nil),       // 21: kith.v1.FollowingRequest
+	(*FollowingResponse)(nil),      // 22: kith.v1.FollowingResponse
+	(*UntagPageRequest)(nil),       // 23: kith.v1.UntagPageRequest
+	(*UntagPageResponse)(nil),      // 24: kith.v1.UntagPageResponse
+	(*PostChanged)(nil),            // 25: kith.v1.PostChanged
+	(*PostSettings)(nil),           // 26: kith.v1.PostSettings
+	(*PostTags)(nil),               // 27: kith.v1.PostTags
+	(*TaggedPost)(nil),             // 28: kith.v1.TaggedPost
+	(*PostViewers)(nil),            // 29: kith.v1.PostViewers
+	(Role)(0),                      // 30: kith.v1.Role
+	(*Content)(nil),                // 31: kith.v1.Content
+	(*Readers)(nil),                // 32: kith.v1.Readers
+	(*CommentItem)(nil),            // 33: kith.v1.CommentItem
+	(*Forwarded)(nil),              // 34: kith.v1.Forwarded
+	(*Generated)(nil),              // 35: kith.v1.Generated
+	(Readers_Kind)(0),              // 36: kith.v1.Readers.Kind
+	(Right_Kind)(0),                // 37: kith.v1.Right.Kind
 }
 var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	30, // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
@@ -1973,8 +1975,8 @@ var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	8,  // 8: kith.v1.PostAudienceResponse.audiences:type_name -> kith.v1.AudienceItem
 	36, // 9: kith.v1.AudienceItem.kind:type_name -> kith.v1.Readers.Kind
 	32, // 10: kith.v1.ChangePostRequest.readers:type_name -> kith.v1.Readers
-	37, // 11: kith.v1.PostStandingResponse.rights:type_name -> kith.v1.Right.Kind
-	36, // 12: kith.v1.PostShownRequest.kind:type_name -> kith.v1.Readers.Kind
+	37, // 11: kith.v1.PostAccessResponse.rights:type_name -> kith.v1.Right.Kind
+	36, // 12: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
 	36, // 13: kith.v1.PostSettings.kind:type_name -> kith.v1.Readers.Kind
 	1,  // 14: kith.v1.Posts.List:input_type -> kith.v1.ListPostsRequest
 	2,  // 15: kith.v1.Posts.OfPerson:input_type -> kith.v1.PostsOfPersonRequest
@@ -1983,9 +1985,9 @@ var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	9,  // 18: kith.v1.Posts.Change:input_type -> kith.v1.ChangePostRequest
 	11, // 19: kith.v1.Posts.View:input_type -> kith.v1.ViewPostsRequest
 	13, // 20: kith.v1.Posts.Viewer:input_type -> kith.v1.PostViewerRequest
-	15, // 21: kith.v1.Posts.Standing:input_type -> kith.v1.PostStandingRequest
-	17, // 22: kith.v1.Posts.Shown:input_type -> kith.v1.PostShownRequest
-	19, // 23: kith.v1.Posts.Circle:input_type -> kith.v1.CircleRequest
+	15, // 21: kith.v1.Posts.Access:input_type -> kith.v1.PostAccessRequest
+	17, // 22: kith.v1.Posts.MayRead:input_type -> kith.v1.MayReadPostRequest
+	19, // 23: kith.v1.Posts.AuthorAudience:input_type -> kith.v1.AuthorAudienceRequest
 	21, // 24: kith.v1.Posts.Following:input_type -> kith.v1.FollowingRequest
 	23, // 25: kith.v1.Posts.UntagPage:input_type -> kith.v1.UntagPageRequest
 	3,  // 26: kith.v1.Posts.List:output_type -> kith.v1.ListPostsResponse
@@ -1995,9 +1997,9 @@ var file_actors_feature_posts_posts_proto_depIdxs = []int32{
 	10, // 30: kith.v1.Posts.Change:output_type -> kith.v1.ChangePostResponse
 	12, // 31: kith.v1.Posts.View:output_type -> kith.v1.ViewPostsResponse
 	14, // 32: kith.v1.Posts.Viewer:output_type -> kith.v1.PostViewerResponse
-	16, // 33: kith.v1.Posts.Standing:output_type -> kith.v1.PostStandingResponse
-	18, // 34: kith.v1.Posts.Shown:output_type -> kith.v1.PostShownResponse
-	20, // 35: kith.v1.Posts.Circle:output_type -> kith.v1.CircleResponse
+	16, // 33: kith.v1.Posts.Access:output_type -> kith.v1.PostAccessResponse
+	18, // 34: kith.v1.Posts.MayRead:output_type -> kith.v1.MayReadPostResponse
+	20, // 35: kith.v1.Posts.AuthorAudience:output_type -> kith.v1.AuthorAudienceResponse
 	22, // 36: kith.v1.Posts.Following:output_type -> kith.v1.FollowingResponse
 	24, // 37: kith.v1.Posts.UntagPage:output_type -> kith.v1.UntagPageResponse
 	26, // [26:38] is the sub-list for method output_type

@@ -129,55 +129,63 @@ func (m *PostViewerResponse) CloneVT() *PostViewerResponse {
 	return ProtoClone(m).(*PostViewerResponse)
 }
 
-func (m *PostStandingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PostStandingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PostStandingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PostAccessRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PostAccessRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PostAccessRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PostStandingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PostStandingRequest) CloneVT() *PostStandingRequest {
-	return ProtoClone(m).(*PostStandingRequest)
-}
+func (m *PostAccessRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *PostAccessRequest) CloneVT() *PostAccessRequest { return ProtoClone(m).(*PostAccessRequest) }
 
-func (m *PostStandingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *PostStandingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PostStandingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PostAccessResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *PostAccessResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PostAccessResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PostStandingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PostStandingResponse) CloneVT() *PostStandingResponse {
-	return ProtoClone(m).(*PostStandingResponse)
+func (m *PostAccessResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PostAccessResponse) CloneVT() *PostAccessResponse {
+	return ProtoClone(m).(*PostAccessResponse)
 }
 
-func (m *PostShownRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PostShownRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PostShownRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayReadPostRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MayReadPostRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayReadPostRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PostShownRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PostShownRequest) CloneVT() *PostShownRequest { return ProtoClone(m).(*PostShownRequest) }
+func (m *MayReadPostRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayReadPostRequest) CloneVT() *MayReadPostRequest {
+	return ProtoClone(m).(*MayReadPostRequest)
+}
 
-func (m *PostShownResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *PostShownResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PostShownResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayReadPostResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MayReadPostResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayReadPostResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *PostShownResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *PostShownResponse) CloneVT() *PostShownResponse { return ProtoClone(m).(*PostShownResponse) }
+func (m *MayReadPostResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayReadPostResponse) CloneVT() *MayReadPostResponse {
+	return ProtoClone(m).(*MayReadPostResponse)
+}
 
-func (m *CircleRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *CircleRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *CircleRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *CircleRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *CircleRequest) CloneVT() *CircleRequest                      { return ProtoClone(m).(*CircleRequest) }
-
-func (m *CircleResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *CircleResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *CircleResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AuthorAudienceRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AuthorAudienceRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AuthorAudienceRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *CircleResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *CircleResponse) CloneVT() *CircleResponse   { return ProtoClone(m).(*CircleResponse) }
+func (m *AuthorAudienceRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AuthorAudienceRequest) CloneVT() *AuthorAudienceRequest {
+	return ProtoClone(m).(*AuthorAudienceRequest)
+}
+
+func (m *AuthorAudienceResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AuthorAudienceResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AuthorAudienceResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AuthorAudienceResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AuthorAudienceResponse) CloneVT() *AuthorAudienceResponse {
+	return ProtoClone(m).(*AuthorAudienceResponse)
+}
 
 func (m *FollowingRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *FollowingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

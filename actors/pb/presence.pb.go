@@ -226,8 +226,8 @@ func (*StatusChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{4}
 }
 
-// Seen contains the time when the user was last online, and their status text.
-type Seen struct {
+// LastSeen contains the time when the user was last online, and their status text.
+type LastSeen struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, rounded down to the minute.
 	Status        string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
@@ -235,20 +235,20 @@ type Seen struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Seen) Reset() {
-	*x = Seen{}
+func (x *LastSeen) Reset() {
+	*x = LastSeen{}
 	mi := &file_actors_feature_presence_presence_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Seen) String() string {
+func (x *LastSeen) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Seen) ProtoMessage() {}
+func (*LastSeen) ProtoMessage() {}
 
-func (x *Seen) ProtoReflect() protoreflect.Message {
+func (x *LastSeen) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_presence_presence_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -260,19 +260,19 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Seen.ProtoReflect.Descriptor instead.
-func (*Seen) Descriptor() ([]byte, []int) {
+// Deprecated: Use LastSeen.ProtoReflect.Descriptor instead.
+func (*LastSeen) Descriptor() ([]byte, []int) {
 	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *Seen) GetAt() int64 {
+func (x *LastSeen) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *Seen) GetStatus() string {
+func (x *LastSeen) GetStatus() string {
 	if x != nil {
 		return x.Status
 	}
@@ -292,8 +292,8 @@ const file_actors_feature_presence_presence_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\"\x13\n" +
 	"\x11SetStatusResponse\"\x1c\n" +
-	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"r\n" +
-	"\x04Seen\x12\x0e\n" +
+	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"v\n" +
+	"\bLastSeen\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status:B\x9a\xb5\x18>\bz\x1a to say when they were last there*\x12presence/last_seen0\x01@\x01X\x012\xb4\x01\n" +
 	"\bPresence\x12Z\n" +
@@ -319,7 +319,7 @@ var file_actors_feature_presence_presence_proto_goTypes = []any{
 	(*SetStatusRequest)(nil),        // 2: kith.v1.SetStatusRequest
 	(*SetStatusResponse)(nil),       // 3: kith.v1.SetStatusResponse
 	(*StatusChanged)(nil),           // 4: kith.v1.StatusChanged
-	(*Seen)(nil),                    // 5: kith.v1.Seen
+	(*LastSeen)(nil),                // 5: kith.v1.LastSeen
 }
 var file_actors_feature_presence_presence_proto_depIdxs = []int32{
 	0, // 0: kith.v1.Presence.Changed:input_type -> kith.v1.PresenceChangedRequest

@@ -102,11 +102,11 @@ func (m *StatusChanged) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Seen) CloneVT() *Seen {
+func (m *LastSeen) CloneVT() *LastSeen {
 	if m == nil {
-		return (*Seen)(nil)
+		return (*LastSeen)(nil)
 	}
-	r := new(Seen)
+	r := new(LastSeen)
 	r.At = m.At
 	r.Status = m.Status
 	if len(m.unknownFields) > 0 {
@@ -116,7 +116,7 @@ func (m *Seen) CloneVT() *Seen {
 	return r
 }
 
-func (m *Seen) CloneMessageVT() proto.Message {
+func (m *LastSeen) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -309,7 +309,7 @@ func (m *StatusChanged) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Seen) MarshalVT() (dAtA []byte, err error) {
+func (m *LastSeen) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -322,12 +322,12 @@ func (m *Seen) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Seen) MarshalToVT(dAtA []byte) (int, error) {
+func (m *LastSeen) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Seen) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *LastSeen) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -415,7 +415,7 @@ func (m *StatusChanged) SizeVT() (n int) {
 	return n
 }
 
-func (m *Seen) SizeVT() (n int) {
+func (m *LastSeen) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -771,7 +771,7 @@ func (m *StatusChanged) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Seen) UnmarshalVT(dAtA []byte) error {
+func (m *LastSeen) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -794,10 +794,10 @@ func (m *Seen) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Seen: wiretype end group for non-group")
+			return fmt.Errorf("proto: LastSeen: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Seen: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: LastSeen: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:

@@ -21,52 +21,52 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type ExceptPrivacyRequest_Rule int32
+type SetPrivacyExceptionRequest_Rule int32
 
 const (
-	ExceptPrivacyRequest_RULE_UNSPECIFIED ExceptPrivacyRequest_Rule = 0 // End the exception.
-	ExceptPrivacyRequest_ALLOWED          ExceptPrivacyRequest_Rule = 1
-	ExceptPrivacyRequest_REFUSED          ExceptPrivacyRequest_Rule = 2
+	SetPrivacyExceptionRequest_RULE_UNSPECIFIED SetPrivacyExceptionRequest_Rule = 0 // End the exception.
+	SetPrivacyExceptionRequest_ALLOWED          SetPrivacyExceptionRequest_Rule = 1
+	SetPrivacyExceptionRequest_REFUSED          SetPrivacyExceptionRequest_Rule = 2
 )
 
-// Enum value maps for ExceptPrivacyRequest_Rule.
+// Enum value maps for SetPrivacyExceptionRequest_Rule.
 var (
-	ExceptPrivacyRequest_Rule_name = map[int32]string{
+	SetPrivacyExceptionRequest_Rule_name = map[int32]string{
 		0: "RULE_UNSPECIFIED",
 		1: "ALLOWED",
 		2: "REFUSED",
 	}
-	ExceptPrivacyRequest_Rule_value = map[string]int32{
+	SetPrivacyExceptionRequest_Rule_value = map[string]int32{
 		"RULE_UNSPECIFIED": 0,
 		"ALLOWED":          1,
 		"REFUSED":          2,
 	}
 )
 
-func (x ExceptPrivacyRequest_Rule) Enum() *ExceptPrivacyRequest_Rule {
-	p := new(ExceptPrivacyRequest_Rule)
+func (x SetPrivacyExceptionRequest_Rule) Enum() *SetPrivacyExceptionRequest_Rule {
+	p := new(SetPrivacyExceptionRequest_Rule)
 	*p = x
 	return p
 }
 
-func (x ExceptPrivacyRequest_Rule) String() string {
+func (x SetPrivacyExceptionRequest_Rule) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (ExceptPrivacyRequest_Rule) Descriptor() protoreflect.EnumDescriptor {
+func (SetPrivacyExceptionRequest_Rule) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_privacy_privacy_proto_enumTypes[0].Descriptor()
 }
 
-func (ExceptPrivacyRequest_Rule) Type() protoreflect.EnumType {
+func (SetPrivacyExceptionRequest_Rule) Type() protoreflect.EnumType {
 	return &file_actors_feature_privacy_privacy_proto_enumTypes[0]
 }
 
-func (x ExceptPrivacyRequest_Rule) Number() protoreflect.EnumNumber {
+func (x SetPrivacyExceptionRequest_Rule) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use ExceptPrivacyRequest_Rule.Descriptor instead.
-func (ExceptPrivacyRequest_Rule) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use SetPrivacyExceptionRequest_Rule.Descriptor instead.
+func (SetPrivacyExceptionRequest_Rule) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{5, 0}
 }
 
@@ -152,7 +152,7 @@ func (x *GetPrivacyResponse) GetSettings() []*PrivacySetting {
 
 type PrivacySetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           Act                    `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
+	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Audience      Audience               `protobuf:"varint,2,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // The chosen audience, or the default.
 	Chosen        bool                   `protobuf:"varint,3,opt,name=chosen,proto3" json:"chosen,omitempty"`                           // False: it is the default.
 	Exceptions    uint32                 `protobuf:"varint,4,opt,name=exceptions,proto3" json:"exceptions,omitempty"`                   // Number of exceptions.
@@ -190,11 +190,11 @@ func (*PrivacySetting) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *PrivacySetting) GetAct() Act {
+func (x *PrivacySetting) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
 func (x *PrivacySetting) GetAudience() Audience {
@@ -221,7 +221,7 @@ func (x *PrivacySetting) GetExceptions() uint32 {
 type SetPrivacyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Act           Act                    `protobuf:"varint,2,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
+	Act           PrivacyAction          `protobuf:"varint,2,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Audience      Audience               `protobuf:"varint,3,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // AUDIENCE_UNSPECIFIED: the default.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -264,11 +264,11 @@ func (x *SetPrivacyRequest) GetRequestId() string {
 	return ""
 }
 
-func (x *SetPrivacyRequest) GetAct() Act {
+func (x *SetPrivacyRequest) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
 func (x *SetPrivacyRequest) GetAudience() Audience {
@@ -314,30 +314,30 @@ func (*SetPrivacyResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{4}
 }
 
-type ExceptPrivacyRequest struct {
-	state         protoimpl.MessageState    `protogen:"open.v1"`
-	RequestId     string                    `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Act           Act                       `protobuf:"varint,2,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
-	UserIds       []string                  `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Rule          ExceptPrivacyRequest_Rule `protobuf:"varint,4,opt,name=rule,proto3,enum=kith.v1.ExceptPrivacyRequest_Rule" json:"rule,omitempty"`
+type SetPrivacyExceptionRequest struct {
+	state         protoimpl.MessageState          `protogen:"open.v1"`
+	RequestId     string                          `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Act           PrivacyAction                   `protobuf:"varint,2,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
+	UserIds       []string                        `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Rule          SetPrivacyExceptionRequest_Rule `protobuf:"varint,4,opt,name=rule,proto3,enum=kith.v1.SetPrivacyExceptionRequest_Rule" json:"rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExceptPrivacyRequest) Reset() {
-	*x = ExceptPrivacyRequest{}
+func (x *SetPrivacyExceptionRequest) Reset() {
+	*x = SetPrivacyExceptionRequest{}
 	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExceptPrivacyRequest) String() string {
+func (x *SetPrivacyExceptionRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExceptPrivacyRequest) ProtoMessage() {}
+func (*SetPrivacyExceptionRequest) ProtoMessage() {}
 
-func (x *ExceptPrivacyRequest) ProtoReflect() protoreflect.Message {
+func (x *SetPrivacyExceptionRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -349,59 +349,59 @@ func (x *ExceptPrivacyRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExceptPrivacyRequest.ProtoReflect.Descriptor instead.
-func (*ExceptPrivacyRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetPrivacyExceptionRequest.ProtoReflect.Descriptor instead.
+func (*SetPrivacyExceptionRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *ExceptPrivacyRequest) GetRequestId() string {
+func (x *SetPrivacyExceptionRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *ExceptPrivacyRequest) GetAct() Act {
+func (x *SetPrivacyExceptionRequest) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
-func (x *ExceptPrivacyRequest) GetUserIds() []string {
+func (x *SetPrivacyExceptionRequest) GetUserIds() []string {
 	if x != nil {
 		return x.UserIds
 	}
 	return nil
 }
 
-func (x *ExceptPrivacyRequest) GetRule() ExceptPrivacyRequest_Rule {
+func (x *SetPrivacyExceptionRequest) GetRule() SetPrivacyExceptionRequest_Rule {
 	if x != nil {
 		return x.Rule
 	}
-	return ExceptPrivacyRequest_RULE_UNSPECIFIED
+	return SetPrivacyExceptionRequest_RULE_UNSPECIFIED
 }
 
-type ExceptPrivacyResponse struct {
+type SetPrivacyExceptionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ExceptPrivacyResponse) Reset() {
-	*x = ExceptPrivacyResponse{}
+func (x *SetPrivacyExceptionResponse) Reset() {
+	*x = SetPrivacyExceptionResponse{}
 	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ExceptPrivacyResponse) String() string {
+func (x *SetPrivacyExceptionResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ExceptPrivacyResponse) ProtoMessage() {}
+func (*SetPrivacyExceptionResponse) ProtoMessage() {}
 
-func (x *ExceptPrivacyResponse) ProtoReflect() protoreflect.Message {
+func (x *SetPrivacyExceptionResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_privacy_privacy_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -413,14 +413,14 @@ func (x *ExceptPrivacyResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ExceptPrivacyResponse.ProtoReflect.Descriptor instead.
-func (*ExceptPrivacyResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetPrivacyExceptionResponse.ProtoReflect.Descriptor instead.
+func (*SetPrivacyExceptionResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{6}
 }
 
 type PrivacyExceptionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           Act                    `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
+	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
 	unknownFields protoimpl.UnknownFields
@@ -457,11 +457,11 @@ func (*PrivacyExceptionsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *PrivacyExceptionsRequest) GetAct() Act {
+func (x *PrivacyExceptionsRequest) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
 func (x *PrivacyExceptionsRequest) GetCursor() string {
@@ -640,7 +640,7 @@ func (x *ExplainPrivacyResponse) GetDecisions() []*PrivacyDecision {
 
 type PrivacyDecision struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           Act                    `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
+	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Allowed       bool                   `protobuf:"varint,2,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	Reason        Reason                 `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.Reason" json:"reason,omitempty"`
 	Audience      Audience               `protobuf:"varint,4,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // The audience of the act.
@@ -678,11 +678,11 @@ func (*PrivacyDecision) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *PrivacyDecision) GetAct() Act {
+func (x *PrivacyDecision) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
 func (x *PrivacyDecision) GetAllowed() bool {
@@ -989,7 +989,7 @@ func (x *ListBlockedResponse) GetCursor() string {
 // PrivacyChanged tells the user's devices that a rule has changed. They get the rules again.
 type PrivacyChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           Act                    `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.Act" json:"act,omitempty"`
+	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1024,11 +1024,11 @@ func (*PrivacyChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_privacy_privacy_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *PrivacyChanged) GetAct() Act {
+func (x *PrivacyChanged) GetAct() PrivacyAction {
 	if x != nil {
 		return x.Act
 	}
-	return Act_ACT_UNSPECIFIED
+	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
 // PersonBlocked and PersonUnblocked are in the log of the user who has blocked somebody. The
@@ -1129,33 +1129,33 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"$actors/feature/privacy/privacy.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"\x13\n" +
 	"\x11GetPrivacyRequest\"I\n" +
 	"\x12GetPrivacyResponse\x123\n" +
-	"\bsettings\x18\x01 \x03(\v2\x17.kith.v1.PrivacySettingR\bsettings\"\x97\x01\n" +
-	"\x0ePrivacySetting\x12\x1e\n" +
-	"\x03act\x18\x01 \x01(\x0e2\f.kith.v1.ActR\x03act\x12-\n" +
+	"\bsettings\x18\x01 \x03(\v2\x17.kith.v1.PrivacySettingR\bsettings\"\xa1\x01\n" +
+	"\x0ePrivacySetting\x12(\n" +
+	"\x03act\x18\x01 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act\x12-\n" +
 	"\baudience\x18\x02 \x01(\x0e2\x11.kith.v1.AudienceR\baudience\x12\x16\n" +
 	"\x06chosen\x18\x03 \x01(\bR\x06chosen\x12\x1e\n" +
 	"\n" +
 	"exceptions\x18\x04 \x01(\rR\n" +
-	"exceptions\"\x81\x01\n" +
+	"exceptions\"\x8b\x01\n" +
 	"\x11SetPrivacyRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1e\n" +
-	"\x03act\x18\x02 \x01(\x0e2\f.kith.v1.ActR\x03act\x12-\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12(\n" +
+	"\x03act\x18\x02 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act\x12-\n" +
 	"\baudience\x18\x03 \x01(\x0e2\x11.kith.v1.AudienceR\baudience\"\x14\n" +
-	"\x12SetPrivacyResponse\"\xe0\x01\n" +
-	"\x14ExceptPrivacyRequest\x12\x1d\n" +
+	"\x12SetPrivacyResponse\"\xf6\x01\n" +
+	"\x1aSetPrivacyExceptionRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1e\n" +
-	"\x03act\x18\x02 \x01(\x0e2\f.kith.v1.ActR\x03act\x12\x19\n" +
-	"\buser_ids\x18\x03 \x03(\tR\auserIds\x126\n" +
-	"\x04rule\x18\x04 \x01(\x0e2\".kith.v1.ExceptPrivacyRequest.RuleR\x04rule\"6\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12(\n" +
+	"\x03act\x18\x02 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act\x12\x19\n" +
+	"\buser_ids\x18\x03 \x03(\tR\auserIds\x12<\n" +
+	"\x04rule\x18\x04 \x01(\x0e2(.kith.v1.SetPrivacyExceptionRequest.RuleR\x04rule\"6\n" +
 	"\x04Rule\x12\x14\n" +
 	"\x10RULE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aALLOWED\x10\x01\x12\v\n" +
-	"\aREFUSED\x10\x02\"\x17\n" +
-	"\x15ExceptPrivacyResponse\"h\n" +
-	"\x18PrivacyExceptionsRequest\x12\x1e\n" +
-	"\x03act\x18\x01 \x01(\x0e2\f.kith.v1.ActR\x03act\x12\x16\n" +
+	"\aREFUSED\x10\x02\"\x1d\n" +
+	"\x1bSetPrivacyExceptionResponse\"r\n" +
+	"\x18PrivacyExceptionsRequest\x12(\n" +
+	"\x03act\x18\x01 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"n\n" +
 	"\x19PrivacyExceptionsResponse\x129\n" +
@@ -1168,9 +1168,9 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\x02as\x18\x02 \x01(\x0e2\x11.kith.v1.AudienceR\x02as\x12'\n" +
 	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\"P\n" +
 	"\x16ExplainPrivacyResponse\x126\n" +
-	"\tdecisions\x18\x01 \x03(\v2\x18.kith.v1.PrivacyDecisionR\tdecisions\"\xa3\x01\n" +
-	"\x0fPrivacyDecision\x12\x1e\n" +
-	"\x03act\x18\x01 \x01(\x0e2\f.kith.v1.ActR\x03act\x12\x18\n" +
+	"\tdecisions\x18\x01 \x03(\v2\x18.kith.v1.PrivacyDecisionR\tdecisions\"\xad\x01\n" +
+	"\x0fPrivacyDecision\x12(\n" +
+	"\x03act\x18\x01 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act\x12\x18\n" +
 	"\aallowed\x18\x02 \x01(\bR\aallowed\x12'\n" +
 	"\x06reason\x18\x03 \x01(\x0e2\x0f.kith.v1.ReasonR\x06reason\x12-\n" +
 	"\baudience\x18\x04 \x01(\x0e2\x11.kith.v1.AudienceR\baudience\"F\n" +
@@ -1189,18 +1189,18 @@ const file_actors_feature_privacy_privacy_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"]\n" +
 	"\x13ListBlockedResponse\x12.\n" +
 	"\x06people\x18\x01 \x03(\v2\x16.kith.v1.BlockedPersonR\x06people\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"=\n" +
-	"\x0ePrivacyChanged\x12\x1e\n" +
-	"\x03act\x18\x01 \x01(\x0e2\f.kith.v1.ActR\x03act:\v\x92\xb5\x18\a\b\xe0\x01\x10\x02\x18\x01\"5\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"G\n" +
+	"\x0ePrivacyChanged\x12(\n" +
+	"\x03act\x18\x01 \x01(\x0e2\x16.kith.v1.PrivacyActionR\x03act:\v\x92\xb5\x18\a\b\xe0\x01\x10\x02\x18\x01\"5\n" +
 	"\rPersonBlocked\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe1\x01\x10\x02\x18\x01\"7\n" +
 	"\x0fPersonUnblocked\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\x93\x05\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\xe2\x01\x10\x02\x18\x012\xa5\x05\n" +
 	"\aPrivacy\x12K\n" +
 	"\x03Get\x12\x1a.kith.v1.GetPrivacyRequest\x1a\x1b.kith.v1.GetPrivacyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x03Set\x12\x1a.kith.v1.SetPrivacyRequest\x1a\x1b.kith.v1.SetPrivacyResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12S\n" +
-	"\x06Except\x12\x1d.kith.v1.ExceptPrivacyRequest\x1a\x1e.kith.v1.ExceptPrivacyResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12e\n" +
+	"\fSetException\x12#.kith.v1.SetPrivacyExceptionRequest\x1a$.kith.v1.SetPrivacyExceptionResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12`\n" +
 	"\n" +
 	"Exceptions\x12!.kith.v1.PrivacyExceptionsRequest\x1a\".kith.v1.PrivacyExceptionsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
@@ -1226,54 +1226,54 @@ func file_actors_feature_privacy_privacy_proto_rawDescGZIP() []byte {
 var file_actors_feature_privacy_privacy_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_privacy_privacy_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_actors_feature_privacy_privacy_proto_goTypes = []any{
-	(ExceptPrivacyRequest_Rule)(0),    // 0: kith.v1.ExceptPrivacyRequest.Rule
-	(*GetPrivacyRequest)(nil),         // 1: kith.v1.GetPrivacyRequest
-	(*GetPrivacyResponse)(nil),        // 2: kith.v1.GetPrivacyResponse
-	(*PrivacySetting)(nil),            // 3: kith.v1.PrivacySetting
-	(*SetPrivacyRequest)(nil),         // 4: kith.v1.SetPrivacyRequest
-	(*SetPrivacyResponse)(nil),        // 5: kith.v1.SetPrivacyResponse
-	(*ExceptPrivacyRequest)(nil),      // 6: kith.v1.ExceptPrivacyRequest
-	(*ExceptPrivacyResponse)(nil),     // 7: kith.v1.ExceptPrivacyResponse
-	(*PrivacyExceptionsRequest)(nil),  // 8: kith.v1.PrivacyExceptionsRequest
-	(*PrivacyExceptionsResponse)(nil), // 9: kith.v1.PrivacyExceptionsResponse
-	(*ExplainPrivacyRequest)(nil),     // 10: kith.v1.ExplainPrivacyRequest
-	(*ExplainPrivacyResponse)(nil),    // 11: kith.v1.ExplainPrivacyResponse
-	(*PrivacyDecision)(nil),           // 12: kith.v1.PrivacyDecision
-	(*BlockRequest)(nil),              // 13: kith.v1.BlockRequest
-	(*BlockResponse)(nil),             // 14: kith.v1.BlockResponse
-	(*UnblockRequest)(nil),            // 15: kith.v1.UnblockRequest
-	(*UnblockResponse)(nil),           // 16: kith.v1.UnblockResponse
-	(*ListBlockedRequest)(nil),        // 17: kith.v1.ListBlockedRequest
-	(*ListBlockedResponse)(nil),       // 18: kith.v1.ListBlockedResponse
-	(*PrivacyChanged)(nil),            // 19: kith.v1.PrivacyChanged
-	(*PersonBlocked)(nil),             // 20: kith.v1.PersonBlocked
-	(*PersonUnblocked)(nil),           // 21: kith.v1.PersonUnblocked
-	(Act)(0),                          // 22: kith.v1.Act
-	(Audience)(0),                     // 23: kith.v1.Audience
-	(*PrivacyException)(nil),          // 24: kith.v1.PrivacyException
-	(Reason)(0),                       // 25: kith.v1.Reason
-	(*BlockedPerson)(nil),             // 26: kith.v1.BlockedPerson
+	(SetPrivacyExceptionRequest_Rule)(0), // 0: kith.v1.SetPrivacyExceptionRequest.Rule
+	(*GetPrivacyRequest)(nil),            // 1: kith.v1.GetPrivacyRequest
+	(*GetPrivacyResponse)(nil),           // 2: kith.v1.GetPrivacyResponse
+	(*PrivacySetting)(nil),               // 3: kith.v1.PrivacySetting
+	(*SetPrivacyRequest)(nil),            // 4: kith.v1.SetPrivacyRequest
+	(*SetPrivacyResponse)(nil),           // 5: kith.v1.SetPrivacyResponse
+	(*SetPrivacyExceptionRequest)(nil),   // 6: kith.v1.SetPrivacyExceptionRequest
+	(*SetPrivacyExceptionResponse)(nil),  // 7: kith.v1.SetPrivacyExceptionResponse
+	(*PrivacyExceptionsRequest)(nil),     // 8: kith.v1.PrivacyExceptionsRequest
+	(*PrivacyExceptionsResponse)(nil),    // 9: kith.v1.PrivacyExceptionsResponse
+	(*ExplainPrivacyRequest)(nil),        // 10: kith.v1.ExplainPrivacyRequest
+	(*ExplainPrivacyResponse)(nil),       // 11: kith.v1.ExplainPrivacyResponse
+	(*PrivacyDecision)(nil),              // 12: kith.v1.PrivacyDecision
+	(*BlockRequest)(nil),                 // 13: kith.v1.BlockRequest
+	(*BlockResponse)(nil),                // 14: kith.v1.BlockResponse
+	(*UnblockRequest)(nil),               // 15: kith.v1.UnblockRequest
+	(*UnblockResponse)(nil),              // 16: kith.v1.UnblockResponse
+	(*ListBlockedRequest)(nil),           // 17: kith.v1.ListBlockedRequest
+	(*ListBlockedResponse)(nil),          // 18: kith.v1.ListBlockedResponse
+	(*PrivacyChanged)(nil),               // 19: kith.v1.PrivacyChanged
+	(*PersonBlocked)(nil),                // 20: kith.v1.PersonBlocked
+	(*PersonUnblocked)(nil),              // 21: kith.v1.PersonUnblocked
+	(PrivacyAction)(0),                   // 22: kith.v1.PrivacyAction
+	(Audience)(0),                        // 23: kith.v1.Audience
+	(*PrivacyException)(nil),             // 24: kith.v1.PrivacyException
+	(Reason)(0),                          // 25: kith.v1.Reason
+	(*BlockedPerson)(nil),                // 26: kith.v1.BlockedPerson
 }
 var file_actors_feature_privacy_privacy_proto_depIdxs = []int32{
 	3,  // 0: kith.v1.GetPrivacyResponse.settings:type_name -> kith.v1.PrivacySetting
-	22, // 1: kith.v1.PrivacySetting.act:type_name -> kith.v1.Act
+	22, // 1: kith.v1.PrivacySetting.act:type_name -> kith.v1.PrivacyAction
 	23, // 2: kith.v1.PrivacySetting.audience:type_name -> kith.v1.Audience
-	22, // 3: kith.v1.SetPrivacyRequest.act:type_name -> kith.v1.Act
+	22, // 3: kith.v1.SetPrivacyRequest.act:type_name -> kith.v1.PrivacyAction
 	23, // 4: kith.v1.SetPrivacyRequest.audience:type_name -> kith.v1.Audience
-	22, // 5: kith.v1.ExceptPrivacyRequest.act:type_name -> kith.v1.Act
-	0,  // 6: kith.v1.ExceptPrivacyRequest.rule:type_name -> kith.v1.ExceptPrivacyRequest.Rule
-	22, // 7: kith.v1.PrivacyExceptionsRequest.act:type_name -> kith.v1.Act
+	22, // 5: kith.v1.SetPrivacyExceptionRequest.act:type_name -> kith.v1.PrivacyAction
+	0,  // 6: kith.v1.SetPrivacyExceptionRequest.rule:type_name -> kith.v1.SetPrivacyExceptionRequest.Rule
+	22, // 7: kith.v1.PrivacyExceptionsRequest.act:type_name -> kith.v1.PrivacyAction
 	24, // 8: kith.v1.PrivacyExceptionsResponse.exceptions:type_name -> kith.v1.PrivacyException
 	23, // 9: kith.v1.ExplainPrivacyRequest.as:type_name -> kith.v1.Audience
 	12, // 10: kith.v1.ExplainPrivacyResponse.decisions:type_name -> kith.v1.PrivacyDecision
-	22, // 11: kith.v1.PrivacyDecision.act:type_name -> kith.v1.Act
+	22, // 11: kith.v1.PrivacyDecision.act:type_name -> kith.v1.PrivacyAction
 	25, // 12: kith.v1.PrivacyDecision.reason:type_name -> kith.v1.Reason
 	23, // 13: kith.v1.PrivacyDecision.audience:type_name -> kith.v1.Audience
 	26, // 14: kith.v1.ListBlockedResponse.people:type_name -> kith.v1.BlockedPerson
-	22, // 15: kith.v1.PrivacyChanged.act:type_name -> kith.v1.Act
+	22, // 15: kith.v1.PrivacyChanged.act:type_name -> kith.v1.PrivacyAction
 	1,  // 16: kith.v1.Privacy.Get:input_type -> kith.v1.GetPrivacyRequest
 	4,  // 17: kith.v1.Privacy.Set:input_type -> kith.v1.SetPrivacyRequest
-	6,  // 18: kith.v1.Privacy.Except:input_type -> kith.v1.ExceptPrivacyRequest
+	6,  // 18: kith.v1.Privacy.SetException:input_type -> kith.v1.SetPrivacyExceptionRequest
 	8,  // 19: kith.v1.Privacy.Exceptions:input_type -> kith.v1.PrivacyExceptionsRequest
 	10, // 20: kith.v1.Privacy.Explain:input_type -> kith.v1.ExplainPrivacyRequest
 	13, // 21: kith.v1.Privacy.Block:input_type -> kith.v1.BlockRequest
@@ -1281,7 +1281,7 @@ var file_actors_feature_privacy_privacy_proto_depIdxs = []int32{
 	17, // 23: kith.v1.Privacy.Blocked:input_type -> kith.v1.ListBlockedRequest
 	2,  // 24: kith.v1.Privacy.Get:output_type -> kith.v1.GetPrivacyResponse
 	5,  // 25: kith.v1.Privacy.Set:output_type -> kith.v1.SetPrivacyResponse
-	7,  // 26: kith.v1.Privacy.Except:output_type -> kith.v1.ExceptPrivacyResponse
+	7,  // 26: kith.v1.Privacy.SetException:output_type -> kith.v1.SetPrivacyExceptionResponse
 	9,  // 27: kith.v1.Privacy.Exceptions:output_type -> kith.v1.PrivacyExceptionsResponse
 	11, // 28: kith.v1.Privacy.Explain:output_type -> kith.v1.ExplainPrivacyResponse
 	14, // 29: kith.v1.Privacy.Block:output_type -> kith.v1.BlockResponse

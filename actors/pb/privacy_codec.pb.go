@@ -47,24 +47,24 @@ func (m *SetPrivacyResponse) CloneVT() *SetPrivacyResponse {
 	return ProtoClone(m).(*SetPrivacyResponse)
 }
 
-func (m *ExceptPrivacyRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ExceptPrivacyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExceptPrivacyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetPrivacyExceptionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetPrivacyExceptionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetPrivacyExceptionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ExceptPrivacyRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExceptPrivacyRequest) CloneVT() *ExceptPrivacyRequest {
-	return ProtoClone(m).(*ExceptPrivacyRequest)
+func (m *SetPrivacyExceptionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetPrivacyExceptionRequest) CloneVT() *SetPrivacyExceptionRequest {
+	return ProtoClone(m).(*SetPrivacyExceptionRequest)
 }
 
-func (m *ExceptPrivacyResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ExceptPrivacyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExceptPrivacyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetPrivacyExceptionResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetPrivacyExceptionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetPrivacyExceptionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ExceptPrivacyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExceptPrivacyResponse) CloneVT() *ExceptPrivacyResponse {
-	return ProtoClone(m).(*ExceptPrivacyResponse)
+func (m *SetPrivacyExceptionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetPrivacyExceptionResponse) CloneVT() *SetPrivacyExceptionResponse {
+	return ProtoClone(m).(*SetPrivacyExceptionResponse)
 }
 
 func (m *PrivacyExceptionsRequest) SizeVT() int                { return ProtoSize(m) }

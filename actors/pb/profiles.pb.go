@@ -507,27 +507,27 @@ func (*SignUpByNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
 }
 
-type NamedRequest struct {
+type NameClaimedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NamedRequest) Reset() {
-	*x = NamedRequest{}
+func (x *NameClaimedRequest) Reset() {
+	*x = NameClaimedRequest{}
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NamedRequest) String() string {
+func (x *NameClaimedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NamedRequest) ProtoMessage() {}
+func (*NameClaimedRequest) ProtoMessage() {}
 
-func (x *NamedRequest) ProtoReflect() protoreflect.Message {
+func (x *NameClaimedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -539,38 +539,38 @@ func (x *NamedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NamedRequest.ProtoReflect.Descriptor instead.
-func (*NamedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NameClaimedRequest.ProtoReflect.Descriptor instead.
+func (*NameClaimedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *NamedRequest) GetUsername() string {
+func (x *NameClaimedRequest) GetUsername() string {
 	if x != nil {
 		return x.Username
 	}
 	return ""
 }
 
-type NamedResponse struct {
+type NameClaimedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *NamedResponse) Reset() {
-	*x = NamedResponse{}
+func (x *NameClaimedResponse) Reset() {
+	*x = NameClaimedResponse{}
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *NamedResponse) String() string {
+func (x *NameClaimedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*NamedResponse) ProtoMessage() {}
+func (*NameClaimedResponse) ProtoMessage() {}
 
-func (x *NamedResponse) ProtoReflect() protoreflect.Message {
+func (x *NameClaimedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -582,8 +582,8 @@ func (x *NamedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use NamedResponse.ProtoReflect.Descriptor instead.
-func (*NamedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NameClaimedResponse.ProtoReflect.Descriptor instead.
+func (*NameClaimedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
 }
 
@@ -667,7 +667,7 @@ func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
 }
 
-type UnnamedRequest struct {
+type NameDroppedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
 	Replaced      bool                   `protobuf:"varint,2,opt,name=replaced,proto3" json:"replaced,omitempty"` // By ReplaceName.
@@ -675,20 +675,20 @@ type UnnamedRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnnamedRequest) Reset() {
-	*x = UnnamedRequest{}
+func (x *NameDroppedRequest) Reset() {
+	*x = NameDroppedRequest{}
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnnamedRequest) String() string {
+func (x *NameDroppedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnnamedRequest) ProtoMessage() {}
+func (*NameDroppedRequest) ProtoMessage() {}
 
-func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
+func (x *NameDroppedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -700,45 +700,45 @@ func (x *UnnamedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnnamedRequest.ProtoReflect.Descriptor instead.
-func (*UnnamedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NameDroppedRequest.ProtoReflect.Descriptor instead.
+func (*NameDroppedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *UnnamedRequest) GetUsername() string {
+func (x *NameDroppedRequest) GetUsername() string {
 	if x != nil {
 		return x.Username
 	}
 	return ""
 }
 
-func (x *UnnamedRequest) GetReplaced() bool {
+func (x *NameDroppedRequest) GetReplaced() bool {
 	if x != nil {
 		return x.Replaced
 	}
 	return false
 }
 
-type UnnamedResponse struct {
+type NameDroppedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *UnnamedResponse) Reset() {
-	*x = UnnamedResponse{}
+func (x *NameDroppedResponse) Reset() {
+	*x = NameDroppedResponse{}
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *UnnamedResponse) String() string {
+func (x *NameDroppedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*UnnamedResponse) ProtoMessage() {}
+func (*NameDroppedResponse) ProtoMessage() {}
 
-func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
+func (x *NameDroppedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -750,8 +750,8 @@ func (x *UnnamedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use UnnamedResponse.ProtoReflect.Descriptor instead.
-func (*UnnamedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NameDroppedResponse.ProtoReflect.Descriptor instead.
+func (*NameDroppedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
@@ -987,17 +987,17 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x13SignUpByNameRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\x12/\n" +
 	"\bpassword\x18\x02 \x01(\v2\x13.kith.v1.CredentialR\bpassword\"\x16\n" +
-	"\x14SignUpByNameResponse\"*\n" +
-	"\fNamedRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\"\x0f\n" +
-	"\rNamedResponse\"0\n" +
+	"\x14SignUpByNameResponse\"0\n" +
+	"\x12NameClaimedRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\"\x15\n" +
+	"\x13NameClaimedResponse\"0\n" +
 	"\x12ReplaceNameRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\"\x15\n" +
-	"\x13ReplaceNameResponse\"H\n" +
-	"\x0eUnnamedRequest\x12\x1a\n" +
+	"\x13ReplaceNameResponse\"L\n" +
+	"\x12NameDroppedRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x1a\n" +
-	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x11\n" +
-	"\x0fUnnamedResponse\"\x1d\n" +
+	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x15\n" +
+	"\x13NameDroppedResponse\"\x1d\n" +
 	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xfe\x01\n" +
 	"\aProfile\x12\x1d\n" +
 	"\n" +
@@ -1011,19 +1011,19 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xbd\x05\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xdb\x05\n" +
 	"\bProfiles\x12S\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12c\n" +
 	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x1f\x8a\xb5\x18\x1b\b\x04\x12\busername@\x01x\x03\x9a\x01\busername\x12W\n" +
 	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\busername0\x01@\x01x\x03\x12]\n" +
 	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\" \x8a\xb5\x18\x19\b\x04\x12\busername@\x01\x9a\x01\busername\x90\x02\x01\x12[\n" +
-	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12B\n" +
-	"\x05Named\x12\x15.kith.v1.NamedRequest\x1a\x16.kith.v1.NamedResponse\"\n" +
+	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12T\n" +
+	"\vNameClaimed\x12\x1b.kith.v1.NameClaimedRequest\x1a\x1c.kith.v1.NameClaimedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12H\n" +
-	"\aUnnamed\x12\x17.kith.v1.UnnamedRequest\x1a\x18.kith.v1.UnnamedResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12T\n" +
+	"\vNameDropped\x12\x1b.kith.v1.NameDroppedRequest\x1a\x1c.kith.v1.NameDroppedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1050,12 +1050,12 @@ var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*FindNameResponse)(nil),      // 7: kith.v1.FindNameResponse
 	(*SignUpByNameRequest)(nil),   // 8: kith.v1.SignUpByNameRequest
 	(*SignUpByNameResponse)(nil),  // 9: kith.v1.SignUpByNameResponse
-	(*NamedRequest)(nil),          // 10: kith.v1.NamedRequest
-	(*NamedResponse)(nil),         // 11: kith.v1.NamedResponse
+	(*NameClaimedRequest)(nil),    // 10: kith.v1.NameClaimedRequest
+	(*NameClaimedResponse)(nil),   // 11: kith.v1.NameClaimedResponse
 	(*ReplaceNameRequest)(nil),    // 12: kith.v1.ReplaceNameRequest
 	(*ReplaceNameResponse)(nil),   // 13: kith.v1.ReplaceNameResponse
-	(*UnnamedRequest)(nil),        // 14: kith.v1.UnnamedRequest
-	(*UnnamedResponse)(nil),       // 15: kith.v1.UnnamedResponse
+	(*NameDroppedRequest)(nil),    // 14: kith.v1.NameDroppedRequest
+	(*NameDroppedResponse)(nil),   // 15: kith.v1.NameDroppedResponse
 	(*ProfileChanged)(nil),        // 16: kith.v1.ProfileChanged
 	(*Profile)(nil),               // 17: kith.v1.Profile
 	(*NameOwner)(nil),             // 18: kith.v1.NameOwner
@@ -1068,17 +1068,17 @@ var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
 	4,  // 3: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
 	6,  // 4: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
 	8,  // 5: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
-	10, // 6: kith.v1.Profiles.Named:input_type -> kith.v1.NamedRequest
+	10, // 6: kith.v1.Profiles.NameClaimed:input_type -> kith.v1.NameClaimedRequest
 	12, // 7: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
-	14, // 8: kith.v1.Profiles.Unnamed:input_type -> kith.v1.UnnamedRequest
+	14, // 8: kith.v1.Profiles.NameDropped:input_type -> kith.v1.NameDroppedRequest
 	1,  // 9: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
 	3,  // 10: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
 	5,  // 11: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
 	7,  // 12: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
 	9,  // 13: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
-	11, // 14: kith.v1.Profiles.Named:output_type -> kith.v1.NamedResponse
+	11, // 14: kith.v1.Profiles.NameClaimed:output_type -> kith.v1.NameClaimedResponse
 	13, // 15: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
-	15, // 16: kith.v1.Profiles.Unnamed:output_type -> kith.v1.UnnamedResponse
+	15, // 16: kith.v1.Profiles.NameDropped:output_type -> kith.v1.NameDroppedResponse
 	9,  // [9:17] is the sub-list for method output_type
 	1,  // [1:9] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name

@@ -91,17 +91,25 @@ func (m *SignUpByNameResponse) CloneVT() *SignUpByNameResponse {
 	return ProtoClone(m).(*SignUpByNameResponse)
 }
 
-func (m *NamedRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *NamedRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *NamedRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *NamedRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *NamedRequest) CloneVT() *NamedRequest                       { return ProtoClone(m).(*NamedRequest) }
+func (m *NameClaimedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NameClaimedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NameClaimedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NameClaimedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NameClaimedRequest) CloneVT() *NameClaimedRequest {
+	return ProtoClone(m).(*NameClaimedRequest)
+}
 
-func (m *NamedResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *NamedResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *NamedResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *NamedResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *NamedResponse) CloneVT() *NamedResponse                      { return ProtoClone(m).(*NamedResponse) }
+func (m *NameClaimedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NameClaimedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NameClaimedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NameClaimedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NameClaimedResponse) CloneVT() *NameClaimedResponse {
+	return ProtoClone(m).(*NameClaimedResponse)
+}
 
 func (m *ReplaceNameRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReplaceNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -123,21 +131,25 @@ func (m *ReplaceNameResponse) CloneVT() *ReplaceNameResponse {
 	return ProtoClone(m).(*ReplaceNameResponse)
 }
 
-func (m *UnnamedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UnnamedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnnamedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NameDroppedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NameDroppedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NameDroppedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnnamedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnnamedRequest) CloneVT() *UnnamedRequest   { return ProtoClone(m).(*UnnamedRequest) }
+func (m *NameDroppedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NameDroppedRequest) CloneVT() *NameDroppedRequest {
+	return ProtoClone(m).(*NameDroppedRequest)
+}
 
-func (m *UnnamedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UnnamedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UnnamedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NameDroppedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NameDroppedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NameDroppedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *UnnamedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UnnamedResponse) CloneVT() *UnnamedResponse  { return ProtoClone(m).(*UnnamedResponse) }
+func (m *NameDroppedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NameDroppedResponse) CloneVT() *NameDroppedResponse {
+	return ProtoClone(m).(*NameDroppedResponse)
+}
 
 func (m *ProfileChanged) SizeVT() int                { return ProtoSize(m) }
 func (m *ProfileChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

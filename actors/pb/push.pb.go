@@ -76,61 +76,61 @@ func (PushAddress_Provider) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{1, 0}
 }
 
-type SettlePushRequest_Outcome int32
+type RecordPushResultRequest_Outcome int32
 
 const (
-	SettlePushRequest_OUTCOME_UNSPECIFIED SettlePushRequest_Outcome = 0 // Nothing was sent, and nothing has to be.
-	SettlePushRequest_SHOWN               SettlePushRequest_Outcome = 1
-	SettlePushRequest_TAKEN_BACK          SettlePushRequest_Outcome = 2
-	SettlePushRequest_FAILED              SettlePushRequest_Outcome = 3 // It is tried again.
-	SettlePushRequest_DEAD                SettlePushRequest_Outcome = 4 // The provider does not know the token.
-	SettlePushRequest_REFUSED             SettlePushRequest_Outcome = 5 // It will never accept this notification.
+	RecordPushResultRequest_OUTCOME_UNSPECIFIED RecordPushResultRequest_Outcome = 0 // Nothing was sent, and nothing has to be.
+	RecordPushResultRequest_SHOWN               RecordPushResultRequest_Outcome = 1
+	RecordPushResultRequest_RETRACTED           RecordPushResultRequest_Outcome = 2
+	RecordPushResultRequest_FAILED              RecordPushResultRequest_Outcome = 3 // It is tried again.
+	RecordPushResultRequest_DEAD                RecordPushResultRequest_Outcome = 4 // The provider does not know the token.
+	RecordPushResultRequest_REFUSED             RecordPushResultRequest_Outcome = 5 // It will never accept this notification.
 )
 
-// Enum value maps for SettlePushRequest_Outcome.
+// Enum value maps for RecordPushResultRequest_Outcome.
 var (
-	SettlePushRequest_Outcome_name = map[int32]string{
+	RecordPushResultRequest_Outcome_name = map[int32]string{
 		0: "OUTCOME_UNSPECIFIED",
 		1: "SHOWN",
-		2: "TAKEN_BACK",
+		2: "RETRACTED",
 		3: "FAILED",
 		4: "DEAD",
 		5: "REFUSED",
 	}
-	SettlePushRequest_Outcome_value = map[string]int32{
+	RecordPushResultRequest_Outcome_value = map[string]int32{
 		"OUTCOME_UNSPECIFIED": 0,
 		"SHOWN":               1,
-		"TAKEN_BACK":          2,
+		"RETRACTED":           2,
 		"FAILED":              3,
 		"DEAD":                4,
 		"REFUSED":             5,
 	}
 )
 
-func (x SettlePushRequest_Outcome) Enum() *SettlePushRequest_Outcome {
-	p := new(SettlePushRequest_Outcome)
+func (x RecordPushResultRequest_Outcome) Enum() *RecordPushResultRequest_Outcome {
+	p := new(RecordPushResultRequest_Outcome)
 	*p = x
 	return p
 }
 
-func (x SettlePushRequest_Outcome) String() string {
+func (x RecordPushResultRequest_Outcome) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (SettlePushRequest_Outcome) Descriptor() protoreflect.EnumDescriptor {
+func (RecordPushResultRequest_Outcome) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_push_push_proto_enumTypes[1].Descriptor()
 }
 
-func (SettlePushRequest_Outcome) Type() protoreflect.EnumType {
+func (RecordPushResultRequest_Outcome) Type() protoreflect.EnumType {
 	return &file_actors_feature_push_push_proto_enumTypes[1]
 }
 
-func (x SettlePushRequest_Outcome) Number() protoreflect.EnumNumber {
+func (x RecordPushResultRequest_Outcome) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use SettlePushRequest_Outcome.Descriptor instead.
-func (SettlePushRequest_Outcome) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use RecordPushResultRequest_Outcome.Descriptor instead.
+func (RecordPushResultRequest_Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30, 0}
 }
 
@@ -187,14 +187,14 @@ func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
 // that are empty, 0 or false are left out.
 //
 //	{"type":"show","tag":"c:17","conversation_id":17,"seq":5,"title":"Ann","body":"Lunch?","badge":3}
-//	{"type":"take_back","tag":"c:17","conversation_id":17,"seq":5,"body":"Message deleted","badge":2}
+//	{"type":"reclaim","tag":"c:17","conversation_id":17,"seq":5,"body":"Message deleted","badge":2}
 //
 // With Web Push it is the encrypted body; with FCM the text in `data.kith`; with APNs the object `kith` beside `aps`;
 // with a webhook `data.notification`. One may come twice.
 type PushNotification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "show": show it, in place of the notification with the same tag.
-	// "take_back": remove the notification with this tag, unless its seq is higher than this one.
+	// "reclaim": remove the notification with this tag, unless its seq is higher than this one.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, "r:<conversation_id>:<seq>" for a reminder,
 	// and "i" for all invitations, without a conversation_id.
@@ -204,7 +204,7 @@ type PushNotification struct {
 	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post of a notice; 0: it is about a message or, without a seq, about a tribe.
 	// The name of the sender as the person has given it, or of the group. Empty: use the name of the app.
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
-	// In the person's language. With take_back: for platforms that can replace a notification but not
+	// In the person's language. With reclaim: for platforms that can replace a notification but not
 	// remove it; empty if the person has read the message.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
 	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // Unread messages in dialogs that are not muted, as in UnreadTotals.
@@ -815,7 +815,7 @@ func (*SetForegroundResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{11}
 }
 
-type SetPushEverythingRequest struct {
+type SetNotifyAllRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -824,20 +824,20 @@ type SetPushEverythingRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *SetPushEverythingRequest) Reset() {
-	*x = SetPushEverythingRequest{}
+func (x *SetNotifyAllRequest) Reset() {
+	*x = SetNotifyAllRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetPushEverythingRequest) String() string {
+func (x *SetNotifyAllRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetPushEverythingRequest) ProtoMessage() {}
+func (*SetNotifyAllRequest) ProtoMessage() {}
 
-func (x *SetPushEverythingRequest) ProtoReflect() protoreflect.Message {
+func (x *SetNotifyAllRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -849,52 +849,52 @@ func (x *SetPushEverythingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetPushEverythingRequest.ProtoReflect.Descriptor instead.
-func (*SetPushEverythingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetNotifyAllRequest.ProtoReflect.Descriptor instead.
+func (*SetNotifyAllRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *SetPushEverythingRequest) GetRequestId() string {
+func (x *SetNotifyAllRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *SetPushEverythingRequest) GetConversationId() uint64 {
+func (x *SetNotifyAllRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *SetPushEverythingRequest) GetOn() bool {
+func (x *SetNotifyAllRequest) GetOn() bool {
 	if x != nil {
 		return x.On
 	}
 	return false
 }
 
-type SetPushEverythingResponse struct {
+type SetNotifyAllResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SetPushEverythingResponse) Reset() {
-	*x = SetPushEverythingResponse{}
+func (x *SetNotifyAllResponse) Reset() {
+	*x = SetNotifyAllResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetPushEverythingResponse) String() string {
+func (x *SetNotifyAllResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetPushEverythingResponse) ProtoMessage() {}
+func (*SetNotifyAllResponse) ProtoMessage() {}
 
-func (x *SetPushEverythingResponse) ProtoReflect() protoreflect.Message {
+func (x *SetNotifyAllResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -906,32 +906,32 @@ func (x *SetPushEverythingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetPushEverythingResponse.ProtoReflect.Descriptor instead.
-func (*SetPushEverythingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetNotifyAllResponse.ProtoReflect.Descriptor instead.
+func (*SetNotifyAllResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{13}
 }
 
-type GetPushEverythingRequest struct {
+type GetNotifyAllRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *GetPushEverythingRequest) Reset() {
-	*x = GetPushEverythingRequest{}
+func (x *GetNotifyAllRequest) Reset() {
+	*x = GetNotifyAllRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetPushEverythingRequest) String() string {
+func (x *GetNotifyAllRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GetPushEverythingRequest) ProtoMessage() {}
+func (*GetNotifyAllRequest) ProtoMessage() {}
 
-func (x *GetPushEverythingRequest) ProtoReflect() protoreflect.Message {
+func (x *GetNotifyAllRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -943,39 +943,39 @@ func (x *GetPushEverythingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GetPushEverythingRequest.ProtoReflect.Descriptor instead.
-func (*GetPushEverythingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetNotifyAllRequest.ProtoReflect.Descriptor instead.
+func (*GetNotifyAllRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *GetPushEverythingRequest) GetConversationId() uint64 {
+func (x *GetNotifyAllRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type GetPushEverythingResponse struct {
+type GetNotifyAllResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GetPushEverythingResponse) Reset() {
-	*x = GetPushEverythingResponse{}
+func (x *GetNotifyAllResponse) Reset() {
+	*x = GetNotifyAllResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetPushEverythingResponse) String() string {
+func (x *GetNotifyAllResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GetPushEverythingResponse) ProtoMessage() {}
+func (*GetNotifyAllResponse) ProtoMessage() {}
 
-func (x *GetPushEverythingResponse) ProtoReflect() protoreflect.Message {
+func (x *GetNotifyAllResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -987,12 +987,12 @@ func (x *GetPushEverythingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GetPushEverythingResponse.ProtoReflect.Descriptor instead.
-func (*GetPushEverythingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use GetNotifyAllResponse.ProtoReflect.Descriptor instead.
+func (*GetNotifyAllResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *GetPushEverythingResponse) GetOn() bool {
+func (x *GetNotifyAllResponse) GetOn() bool {
 	if x != nil {
 		return x.On
 	}
@@ -1000,7 +1000,7 @@ func (x *GetPushEverythingResponse) GetOn() bool {
 }
 
 // `turn` is that of a PushToken.
-type HoldPushTokenRequest struct {
+type ClaimPushTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Turn          uint64                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`
@@ -1009,20 +1009,20 @@ type HoldPushTokenRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldPushTokenRequest) Reset() {
-	*x = HoldPushTokenRequest{}
+func (x *ClaimPushTokenRequest) Reset() {
+	*x = ClaimPushTokenRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldPushTokenRequest) String() string {
+func (x *ClaimPushTokenRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldPushTokenRequest) ProtoMessage() {}
+func (*ClaimPushTokenRequest) ProtoMessage() {}
 
-func (x *HoldPushTokenRequest) ProtoReflect() protoreflect.Message {
+func (x *ClaimPushTokenRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1034,52 +1034,52 @@ func (x *HoldPushTokenRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldPushTokenRequest.ProtoReflect.Descriptor instead.
-func (*HoldPushTokenRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimPushTokenRequest.ProtoReflect.Descriptor instead.
+func (*ClaimPushTokenRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *HoldPushTokenRequest) GetUserId() string {
+func (x *ClaimPushTokenRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *HoldPushTokenRequest) GetTurn() uint64 {
+func (x *ClaimPushTokenRequest) GetTurn() uint64 {
 	if x != nil {
 		return x.Turn
 	}
 	return 0
 }
 
-func (x *HoldPushTokenRequest) GetEnded() bool {
+func (x *ClaimPushTokenRequest) GetEnded() bool {
 	if x != nil {
 		return x.Ended
 	}
 	return false
 }
 
-type HoldPushTokenResponse struct {
+type ClaimPushTokenResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HoldPushTokenResponse) Reset() {
-	*x = HoldPushTokenResponse{}
+func (x *ClaimPushTokenResponse) Reset() {
+	*x = ClaimPushTokenResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HoldPushTokenResponse) String() string {
+func (x *ClaimPushTokenResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HoldPushTokenResponse) ProtoMessage() {}
+func (*ClaimPushTokenResponse) ProtoMessage() {}
 
-func (x *HoldPushTokenResponse) ProtoReflect() protoreflect.Message {
+func (x *ClaimPushTokenResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1091,12 +1091,12 @@ func (x *HoldPushTokenResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HoldPushTokenResponse.ProtoReflect.Descriptor instead.
-func (*HoldPushTokenResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ClaimPushTokenResponse.ProtoReflect.Descriptor instead.
+func (*ClaimPushTokenResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{17}
 }
 
-type LosePushTokenRequest struct {
+type PushTokenLostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Holder        uint64                 `protobuf:"varint,1,opt,name=holder,proto3" json:"holder,omitempty"`
 	Turn          uint64                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`
@@ -1104,20 +1104,20 @@ type LosePushTokenRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LosePushTokenRequest) Reset() {
-	*x = LosePushTokenRequest{}
+func (x *PushTokenLostRequest) Reset() {
+	*x = PushTokenLostRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LosePushTokenRequest) String() string {
+func (x *PushTokenLostRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LosePushTokenRequest) ProtoMessage() {}
+func (*PushTokenLostRequest) ProtoMessage() {}
 
-func (x *LosePushTokenRequest) ProtoReflect() protoreflect.Message {
+func (x *PushTokenLostRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1129,45 +1129,45 @@ func (x *LosePushTokenRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LosePushTokenRequest.ProtoReflect.Descriptor instead.
-func (*LosePushTokenRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushTokenLostRequest.ProtoReflect.Descriptor instead.
+func (*PushTokenLostRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *LosePushTokenRequest) GetHolder() uint64 {
+func (x *PushTokenLostRequest) GetHolder() uint64 {
 	if x != nil {
 		return x.Holder
 	}
 	return 0
 }
 
-func (x *LosePushTokenRequest) GetTurn() uint64 {
+func (x *PushTokenLostRequest) GetTurn() uint64 {
 	if x != nil {
 		return x.Turn
 	}
 	return 0
 }
 
-type LosePushTokenResponse struct {
+type PushTokenLostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LosePushTokenResponse) Reset() {
-	*x = LosePushTokenResponse{}
+func (x *PushTokenLostResponse) Reset() {
+	*x = PushTokenLostResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LosePushTokenResponse) String() string {
+func (x *PushTokenLostResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LosePushTokenResponse) ProtoMessage() {}
+func (*PushTokenLostResponse) ProtoMessage() {}
 
-func (x *LosePushTokenResponse) ProtoReflect() protoreflect.Message {
+func (x *PushTokenLostResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1179,13 +1179,13 @@ func (x *LosePushTokenResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LosePushTokenResponse.ProtoReflect.Descriptor instead.
-func (*LosePushTokenResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushTokenLostResponse.ProtoReflect.Descriptor instead.
+func (*PushTokenLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{19}
 }
 
-// PushNews is what has happened in a part of a log.
-type PushNews struct {
+// PushLogRange is what has happened in a part of a log.
+type PushLogRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // New messages have seqs after this one,
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // and up to this one; 0: there are none.
@@ -1194,20 +1194,20 @@ type PushNews struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PushNews) Reset() {
-	*x = PushNews{}
+func (x *PushLogRange) Reset() {
+	*x = PushLogRange{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PushNews) String() string {
+func (x *PushLogRange) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PushNews) ProtoMessage() {}
+func (*PushLogRange) ProtoMessage() {}
 
-func (x *PushNews) ProtoReflect() protoreflect.Message {
+func (x *PushLogRange) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1219,26 +1219,26 @@ func (x *PushNews) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PushNews.ProtoReflect.Descriptor instead.
-func (*PushNews) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushLogRange.ProtoReflect.Descriptor instead.
+func (*PushLogRange) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *PushNews) GetAfter() uint64 {
+func (x *PushLogRange) GetAfter() uint64 {
 	if x != nil {
 		return x.After
 	}
 	return 0
 }
 
-func (x *PushNews) GetThrough() uint64 {
+func (x *PushLogRange) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-func (x *PushNews) GetDeleted() bool {
+func (x *PushLogRange) GetDeleted() bool {
 	if x != nil {
 		return x.Deleted
 	}
@@ -1248,7 +1248,7 @@ func (x *PushNews) GetDeleted() bool {
 type PushReceiversRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	News           *PushNews              `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
+	News           *PushLogRange          `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
 	Cursor         uint64                 `protobuf:"varint,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1291,7 +1291,7 @@ func (x *PushReceiversRequest) GetConversationId() uint64 {
 	return 0
 }
 
-func (x *PushReceiversRequest) GetNews() *PushNews {
+func (x *PushReceiversRequest) GetNews() *PushLogRange {
 	if x != nil {
 		return x.News
 	}
@@ -1357,28 +1357,28 @@ func (x *PushReceiversResponse) GetCursor() uint64 {
 	return 0
 }
 
-type OwePushRequest struct {
+type EnqueuePushRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	News           *PushNews              `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
+	News           *PushLogRange          `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *OwePushRequest) Reset() {
-	*x = OwePushRequest{}
+func (x *EnqueuePushRequest) Reset() {
+	*x = EnqueuePushRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OwePushRequest) String() string {
+func (x *EnqueuePushRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OwePushRequest) ProtoMessage() {}
+func (*EnqueuePushRequest) ProtoMessage() {}
 
-func (x *OwePushRequest) ProtoReflect() protoreflect.Message {
+func (x *EnqueuePushRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1390,26 +1390,26 @@ func (x *OwePushRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OwePushRequest.ProtoReflect.Descriptor instead.
-func (*OwePushRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use EnqueuePushRequest.ProtoReflect.Descriptor instead.
+func (*EnqueuePushRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *OwePushRequest) GetConversationId() uint64 {
+func (x *EnqueuePushRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *OwePushRequest) GetNews() *PushNews {
+func (x *EnqueuePushRequest) GetNews() *PushLogRange {
 	if x != nil {
 		return x.News
 	}
 	return nil
 }
 
-type OwePushResponse struct {
+type EnqueuePushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Due           []*PushTarget          `protobuf:"bytes,1,rep,name=due,proto3" json:"due,omitempty"`
 	Slowed        uint32                 `protobuf:"varint,2,opt,name=slowed,proto3" json:"slowed,omitempty"` // Devices that have to wait, because they have got many pushes and have not connected.
@@ -1417,20 +1417,20 @@ type OwePushResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OwePushResponse) Reset() {
-	*x = OwePushResponse{}
+func (x *EnqueuePushResponse) Reset() {
+	*x = EnqueuePushResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OwePushResponse) String() string {
+func (x *EnqueuePushResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OwePushResponse) ProtoMessage() {}
+func (*EnqueuePushResponse) ProtoMessage() {}
 
-func (x *OwePushResponse) ProtoReflect() protoreflect.Message {
+func (x *EnqueuePushResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1442,19 +1442,19 @@ func (x *OwePushResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OwePushResponse.ProtoReflect.Descriptor instead.
-func (*OwePushResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use EnqueuePushResponse.ProtoReflect.Descriptor instead.
+func (*EnqueuePushResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *OwePushResponse) GetDue() []*PushTarget {
+func (x *EnqueuePushResponse) GetDue() []*PushTarget {
 	if x != nil {
 		return x.Due
 	}
 	return nil
 }
 
-func (x *OwePushResponse) GetSlowed() uint32 {
+func (x *EnqueuePushResponse) GetSlowed() uint32 {
 	if x != nil {
 		return x.Slowed
 	}
@@ -1664,7 +1664,7 @@ func (x *ComposePushRequest) GetDeviceId() string {
 
 type ComposePushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notice        *PushNotice            `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`             // For Settle. Absent: nothing is due.
+	Notice        *PushNotice            `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`             // For RecordResult. Absent: nothing is due.
 	Notification  *PushNotification      `protobuf:"bytes,2,opt,name=notification,proto3" json:"notification,omitempty"` // Without the badge. Absent: the notice needs none any more.
 	Phrase        string                 `protobuf:"bytes,3,opt,name=phrase,proto3" json:"phrase,omitempty"`             // English words that end the body, once they are translated.
 	Language      string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
@@ -1673,7 +1673,7 @@ type ComposePushResponse struct {
 	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // Stands for the tag where providers can read it.
 	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // Number of different ones that the device has or is owed.
 	Target        *PushTarget            `protobuf:"bytes,9,opt,name=target,proto3" json:"target,omitempty"`
-	LifeSeconds   uint32                 `protobuf:"varint,10,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"` // After that it is not worth delivering; 0: it always is.
+	TtlSeconds    uint32                 `protobuf:"varint,10,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // After that it is not worth delivering; 0: it always is.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1771,39 +1771,39 @@ func (x *ComposePushResponse) GetTarget() *PushTarget {
 	return nil
 }
 
-func (x *ComposePushResponse) GetLifeSeconds() uint32 {
+func (x *ComposePushResponse) GetTtlSeconds() uint32 {
 	if x != nil {
-		return x.LifeSeconds
+		return x.TtlSeconds
 	}
 	return 0
 }
 
-type SettlePushRequest struct {
-	state             protoimpl.MessageState    `protogen:"open.v1"`
-	DeviceId          string                    `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	Notice            *PushNotice               `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // As Compose has returned it.
-	TokenTurn         uint64                    `protobuf:"varint,3,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
-	Outcome           SettlePushRequest_Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=kith.v1.SettlePushRequest_Outcome" json:"outcome,omitempty"`
-	Seq               uint64                    `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // With SHOWN: of the notification.
-	RetryAfterSeconds uint32                    `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // With FAILED: what the provider has asked for.
+type RecordPushResultRequest struct {
+	state             protoimpl.MessageState          `protogen:"open.v1"`
+	DeviceId          string                          `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Notice            *PushNotice                     `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // As Compose has returned it.
+	TokenTurn         uint64                          `protobuf:"varint,3,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
+	Outcome           RecordPushResultRequest_Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=kith.v1.RecordPushResultRequest_Outcome" json:"outcome,omitempty"`
+	Seq               uint64                          `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // With SHOWN: of the notification.
+	RetryAfterSeconds uint32                          `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // With FAILED: what the provider has asked for.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
-func (x *SettlePushRequest) Reset() {
-	*x = SettlePushRequest{}
+func (x *RecordPushResultRequest) Reset() {
+	*x = RecordPushResultRequest{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettlePushRequest) String() string {
+func (x *RecordPushResultRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettlePushRequest) ProtoMessage() {}
+func (*RecordPushResultRequest) ProtoMessage() {}
 
-func (x *SettlePushRequest) ProtoReflect() protoreflect.Message {
+func (x *RecordPushResultRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1815,74 +1815,74 @@ func (x *SettlePushRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettlePushRequest.ProtoReflect.Descriptor instead.
-func (*SettlePushRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordPushResultRequest.ProtoReflect.Descriptor instead.
+func (*RecordPushResultRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{30}
 }
 
-func (x *SettlePushRequest) GetDeviceId() string {
+func (x *RecordPushResultRequest) GetDeviceId() string {
 	if x != nil {
 		return x.DeviceId
 	}
 	return ""
 }
 
-func (x *SettlePushRequest) GetNotice() *PushNotice {
+func (x *RecordPushResultRequest) GetNotice() *PushNotice {
 	if x != nil {
 		return x.Notice
 	}
 	return nil
 }
 
-func (x *SettlePushRequest) GetTokenTurn() uint64 {
+func (x *RecordPushResultRequest) GetTokenTurn() uint64 {
 	if x != nil {
 		return x.TokenTurn
 	}
 	return 0
 }
 
-func (x *SettlePushRequest) GetOutcome() SettlePushRequest_Outcome {
+func (x *RecordPushResultRequest) GetOutcome() RecordPushResultRequest_Outcome {
 	if x != nil {
 		return x.Outcome
 	}
-	return SettlePushRequest_OUTCOME_UNSPECIFIED
+	return RecordPushResultRequest_OUTCOME_UNSPECIFIED
 }
 
-func (x *SettlePushRequest) GetSeq() uint64 {
+func (x *RecordPushResultRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *SettlePushRequest) GetRetryAfterSeconds() uint32 {
+func (x *RecordPushResultRequest) GetRetryAfterSeconds() uint32 {
 	if x != nil {
 		return x.RetryAfterSeconds
 	}
 	return 0
 }
 
-type SettlePushResponse struct {
+type RecordPushResultResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	More          bool                   `protobuf:"varint,1,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettlePushResponse) Reset() {
-	*x = SettlePushResponse{}
+func (x *RecordPushResultResponse) Reset() {
+	*x = RecordPushResultResponse{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettlePushResponse) String() string {
+func (x *RecordPushResultResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettlePushResponse) ProtoMessage() {}
+func (*RecordPushResultResponse) ProtoMessage() {}
 
-func (x *SettlePushResponse) ProtoReflect() protoreflect.Message {
+func (x *RecordPushResultResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1894,12 +1894,12 @@ func (x *SettlePushResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettlePushResponse.ProtoReflect.Descriptor instead.
-func (*SettlePushResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordPushResultResponse.ProtoReflect.Descriptor instead.
+func (*RecordPushResultResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *SettlePushResponse) GetMore() bool {
+func (x *RecordPushResultResponse) GetMore() bool {
 	if x != nil {
 		return x.More
 	}
@@ -2314,9 +2314,9 @@ type PushPeekResponse struct {
 	Gone     []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
 	// Those of `shown` of whose deletion the caller would not hear, because the conversation is large.
 	Unheard       []uint64                    `protobuf:"varint,9,rep,packed,name=unheard,proto3" json:"unheard,omitempty"`
-	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"` // Those of `shown` that were edited, with only `seq` and `edited`.
-	Under         uint64                      `protobuf:"varint,10,opt,name=under,proto3" json:"under,omitempty"` // Only of a thread: its tribe or page.
-	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`  // Only of a channel without signatures: its posts count as theirs.
+	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`                       // Those of `shown` that were edited, with only `seq` and `edited`.
+	ParentId      uint64                      `protobuf:"varint,10,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // Only of a thread: its tribe or page.
+	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`                        // Only of a channel without signatures: its posts count as theirs.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2414,9 +2414,9 @@ func (x *PushPeekResponse) GetEdited() []*PushPeekResponse_Message {
 	return nil
 }
 
-func (x *PushPeekResponse) GetUnder() uint64 {
+func (x *PushPeekResponse) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
@@ -2767,8 +2767,8 @@ func (x *PushToken) GetTurn() uint64 {
 	return 0
 }
 
-// PushAttention says that the person is looking at the app.
-type PushAttention struct {
+// PushForeground says that the person is looking at the app.
+type PushForeground struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
@@ -2776,20 +2776,20 @@ type PushAttention struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PushAttention) Reset() {
-	*x = PushAttention{}
+func (x *PushForeground) Reset() {
+	*x = PushForeground{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PushAttention) String() string {
+func (x *PushForeground) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PushAttention) ProtoMessage() {}
+func (*PushForeground) ProtoMessage() {}
 
-func (x *PushAttention) ProtoReflect() protoreflect.Message {
+func (x *PushForeground) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2801,19 +2801,19 @@ func (x *PushAttention) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PushAttention.ProtoReflect.Descriptor instead.
-func (*PushAttention) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushForeground.ProtoReflect.Descriptor instead.
+func (*PushForeground) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{48}
 }
 
-func (x *PushAttention) GetDevice() string {
+func (x *PushForeground) GetDevice() string {
 	if x != nil {
 		return x.Device
 	}
 	return ""
 }
 
-func (x *PushAttention) GetUntil() int64 {
+func (x *PushForeground) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
@@ -2881,27 +2881,27 @@ func (x *PushHolder) GetAt() int64 {
 	return 0
 }
 
-// PushEverything marks a member who wants all messages of a large conversation pushed.
-type PushEverything struct {
+// PushNotifyAll marks a member who wants all messages of a large conversation pushed.
+type PushNotifyAll struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PushEverything) Reset() {
-	*x = PushEverything{}
+func (x *PushNotifyAll) Reset() {
+	*x = PushNotifyAll{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PushEverything) String() string {
+func (x *PushNotifyAll) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PushEverything) ProtoMessage() {}
+func (*PushNotifyAll) ProtoMessage() {}
 
-func (x *PushEverything) ProtoReflect() protoreflect.Message {
+func (x *PushNotifyAll) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2913,8 +2913,8 @@ func (x *PushEverything) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PushEverything.ProtoReflect.Descriptor instead.
-func (*PushEverything) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushNotifyAll.ProtoReflect.Descriptor instead.
+func (*PushNotifyAll) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
 }
 
@@ -3020,7 +3020,7 @@ type PushNotice struct {
 	Through        uint64                 `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                                    // Later ones were not looked at yet.
 	Shown          uint64                 `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                        // Seq of the message that the device was sent last; 0: none.
 	Turn           uint64                 `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                          // Of its last change.
-	OwedAt         int64                  `protobuf:"varint,7,opt,name=owed_at,json=owedAt,proto3" json:"owed_at,omitempty"`                        // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
+	PendingSince   int64                  `protobuf:"varint,7,opt,name=pending_since,json=pendingSince,proto3" json:"pending_since,omitempty"`      // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
 	Held           bool                   `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                          // It waits, because the person seems to be there.
 	Tried          bool                   `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                        // An attempt has no known end, so the device may show `chosen` instead.
 	Chosen         uint64                 `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                                     // Seq of the message that was to be sent when the notice last changed.
@@ -3105,9 +3105,9 @@ func (x *PushNotice) GetTurn() uint64 {
 	return 0
 }
 
-func (x *PushNotice) GetOwedAt() int64 {
+func (x *PushNotice) GetPendingSince() int64 {
 	if x != nil {
-		return x.OwedAt
+		return x.PendingSince
 	}
 	return 0
 }
@@ -3168,8 +3168,8 @@ func (x *PushNotice) GetPreview() PushSettings_Preview {
 	return PushSettings_PREVIEW_UNSPECIFIED
 }
 
-// PushRecalled has the latest members of a large conversation whom a deleted message has mentioned.
-type PushRecalled struct {
+// PushRetracted has the latest members of a large conversation whom a deleted message has mentioned.
+type PushRetracted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"`
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
@@ -3177,20 +3177,20 @@ type PushRecalled struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PushRecalled) Reset() {
-	*x = PushRecalled{}
+func (x *PushRetracted) Reset() {
+	*x = PushRetracted{}
 	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PushRecalled) String() string {
+func (x *PushRetracted) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PushRecalled) ProtoMessage() {}
+func (*PushRetracted) ProtoMessage() {}
 
-func (x *PushRecalled) ProtoReflect() protoreflect.Message {
+func (x *PushRetracted) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_push_push_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3202,19 +3202,19 @@ func (x *PushRecalled) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PushRecalled.ProtoReflect.Descriptor instead.
-func (*PushRecalled) Descriptor() ([]byte, []int) {
+// Deprecated: Use PushRetracted.ProtoReflect.Descriptor instead.
+func (*PushRetracted) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{53}
 }
 
-func (x *PushRecalled) GetMembers() []uint32 {
+func (x *PushRetracted) GetMembers() []uint32 {
 	if x != nil {
 		return x.Members
 	}
 	return nil
 }
 
-func (x *PushRecalled) GetEndsAt() int64 {
+func (x *PushRetracted) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
@@ -3225,12 +3225,12 @@ type PushPeekResponse_Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
-	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`                          // The caller.
-	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                   // Its beginning.
-	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                               // For a message without a text: "Picture".
-	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                              // As in MessageSent.
-	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                                 // Who has asked an assistant or, if it has no author, who has added the reader.
-	LifeSeconds   uint32                 `protobuf:"varint,8,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"` // As in ComposePushResponse.
+	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`                       // The caller.
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                // Its beginning.
+	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                            // For a message without a text: "Picture".
+	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                           // As in MessageSent.
+	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                              // Who has asked an assistant or, if it has no author, who has added the reader.
+	TtlSeconds    uint32                 `protobuf:"varint,8,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // As in ComposePushResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3314,9 +3314,9 @@ func (x *PushPeekResponse_Message) GetAsker() string {
 	return ""
 }
 
-func (x *PushPeekResponse_Message) GetLifeSeconds() uint32 {
+func (x *PushPeekResponse_Message) GetTtlSeconds() uint32 {
 	if x != nil {
-		return x.LifeSeconds
+		return x.TtlSeconds
 	}
 	return 0
 }
@@ -3373,41 +3373,41 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"foreground\x18\x01 \x01(\bR\n" +
 	"foreground\"\x17\n" +
-	"\x15SetForegroundResponse\"r\n" +
-	"\x18SetPushEverythingRequest\x12\x1d\n" +
+	"\x15SetForegroundResponse\"m\n" +
+	"\x13SetNotifyAllRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x0e\n" +
-	"\x02on\x18\x03 \x01(\bR\x02on\"\x1b\n" +
-	"\x19SetPushEverythingResponse\"C\n" +
-	"\x18GetPushEverythingRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"+\n" +
-	"\x19GetPushEverythingResponse\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on\"Y\n" +
-	"\x14HoldPushTokenRequest\x12\x17\n" +
+	"\x02on\x18\x03 \x01(\bR\x02on\"\x16\n" +
+	"\x14SetNotifyAllResponse\">\n" +
+	"\x13GetNotifyAllRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"&\n" +
+	"\x14GetNotifyAllResponse\x12\x0e\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on\"Z\n" +
+	"\x15ClaimPushTokenRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\x12\x14\n" +
-	"\x05ended\x18\x03 \x01(\bR\x05ended\"\x17\n" +
-	"\x15HoldPushTokenResponse\"B\n" +
-	"\x14LosePushTokenRequest\x12\x16\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended\"\x18\n" +
+	"\x16ClaimPushTokenResponse\"B\n" +
+	"\x14PushTokenLostRequest\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\x04R\x06holder\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\"\x17\n" +
-	"\x15LosePushTokenResponse\"T\n" +
-	"\bPushNews\x12\x14\n" +
+	"\x15PushTokenLostResponse\"X\n" +
+	"\fPushLogRange\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12\x18\n" +
-	"\adeleted\x18\x03 \x01(\bR\adeleted\"~\n" +
+	"\adeleted\x18\x03 \x01(\bR\adeleted\"\x82\x01\n" +
 	"\x14PushReceiversRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12%\n" +
-	"\x04news\x18\x02 \x01(\v2\x11.kith.v1.PushNewsR\x04news\x12\x16\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12)\n" +
+	"\x04news\x18\x02 \x01(\v2\x15.kith.v1.PushLogRangeR\x04news\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\x04R\x06cursor\"J\n" +
 	"\x15PushReceiversResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\"`\n" +
-	"\x0eOwePushRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12%\n" +
-	"\x04news\x18\x02 \x01(\v2\x11.kith.v1.PushNewsR\x04news\"P\n" +
-	"\x0fOwePushResponse\x12%\n" +
+	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\"h\n" +
+	"\x12EnqueuePushRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12)\n" +
+	"\x04news\x18\x02 \x01(\v2\x15.kith.v1.PushLogRangeR\x04news\"T\n" +
+	"\x13EnqueuePushResponse\x12%\n" +
 	"\x03due\x18\x01 \x03(\v2\x13.kith.v1.PushTargetR\x03due\x12\x16\n" +
 	"\x06slowed\x18\x02 \x01(\rR\x06slowed\"~\n" +
 	"\n" +
@@ -3421,7 +3421,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
 	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"1\n" +
 	"\x12ComposePushRequest\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x8b\x03\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x89\x03\n" +
 	"\x13ComposePushResponse\x12+\n" +
 	"\x06notice\x18\x01 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12=\n" +
 	"\fnotification\x18\x02 \x01(\v2\x19.kith.v1.PushNotificationR\fnotification\x12\x16\n" +
@@ -3432,27 +3432,27 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"token_turn\x18\x06 \x01(\x04R\ttokenTurn\x12!\n" +
 	"\fcollapse_key\x18\a \x01(\tR\vcollapseKey\x12\x12\n" +
 	"\x04tags\x18\b \x01(\rR\x04tags\x12+\n" +
-	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\x12!\n" +
-	"\flife_seconds\x18\n" +
-	" \x01(\rR\vlifeSeconds\"\xde\x02\n" +
-	"\x11SettlePushRequest\x12\x1b\n" +
+	"\x06target\x18\t \x01(\v2\x13.kith.v1.PushTargetR\x06target\x12\x1f\n" +
+	"\vttl_seconds\x18\n" +
+	" \x01(\rR\n" +
+	"ttlSeconds\"\xe9\x02\n" +
+	"\x17RecordPushResultRequest\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12\x1d\n" +
 	"\n" +
-	"token_turn\x18\x03 \x01(\x04R\ttokenTurn\x12<\n" +
-	"\aoutcome\x18\x04 \x01(\x0e2\".kith.v1.SettlePushRequest.OutcomeR\aoutcome\x12\x10\n" +
+	"token_turn\x18\x03 \x01(\x04R\ttokenTurn\x12B\n" +
+	"\aoutcome\x18\x04 \x01(\x0e2(.kith.v1.RecordPushResultRequest.OutcomeR\aoutcome\x12\x10\n" +
 	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12.\n" +
-	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"`\n" +
+	"\x13retry_after_seconds\x18\x06 \x01(\rR\x11retryAfterSeconds\"_\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\t\n" +
-	"\x05SHOWN\x10\x01\x12\x0e\n" +
-	"\n" +
-	"TAKEN_BACK\x10\x02\x12\n" +
+	"\x05SHOWN\x10\x01\x12\r\n" +
+	"\tRETRACTED\x10\x02\x12\n" +
 	"\n" +
 	"\x06FAILED\x10\x03\x12\b\n" +
 	"\x04DEAD\x10\x04\x12\v\n" +
-	"\aREFUSED\x10\x05\"(\n" +
-	"\x12SettlePushResponse\x12\x12\n" +
+	"\aREFUSED\x10\x05\".\n" +
+	"\x18RecordPushResultResponse\x12\x12\n" +
 	"\x04more\x18\x01 \x01(\bR\x04more\"<\n" +
 	"\x11ReviewPushRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x14\n" +
@@ -3471,7 +3471,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xba\x04\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xbf\x04\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3481,10 +3481,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\bmessages\x18\x06 \x03(\v2!.kith.v1.PushPeekResponse.MessageR\bmessages\x12\x12\n" +
 	"\x04gone\x18\a \x03(\x04R\x04gone\x12\x18\n" +
 	"\aunheard\x18\t \x03(\x04R\aunheard\x129\n" +
-	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x14\n" +
-	"\x05under\x18\n" +
-	" \x01(\x04R\x05under\x12\x14\n" +
-	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xc4\x01\n" +
+	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x1b\n" +
+	"\tparent_id\x18\n" +
+	" \x01(\x04R\bparentId\x12\x14\n" +
+	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xc2\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -3492,8 +3492,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
 	"\x06phrase\x18\x05 \x01(\tR\x06phrase\x12\x16\n" +
 	"\x06edited\x18\x06 \x01(\x04R\x06edited\x12\x14\n" +
-	"\x05asker\x18\a \x01(\tR\x05asker\x12!\n" +
-	"\flife_seconds\x18\b \x01(\rR\vlifeSeconds\"\x1a\n" +
+	"\x05asker\x18\a \x01(\tR\x05asker\x12\x1f\n" +
+	"\vttl_seconds\x18\b \x01(\rR\n" +
+	"ttlSeconds\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
@@ -3515,22 +3516,22 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x13PREVIEW_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06SENDER\x10\x01\x12\v\n" +
-	"\aNOTHING\x10\x02:>\x9a\xb5\x18:\b\x98\x03\x1a to notify them only as they wish*\rnotifications0\x01@\x01X\x01\"\xb7\x02\n" +
+	"\aNOTHING\x10\x02:>\x9a\xb5\x18:\b\x98\x03\x1a to notify them only as they wish*\rnotifications0\x01@\x01X\x01\"\xb6\x02\n" +
 	"\tPushToken\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12#\n" +
 	"\rregistered_at\x18\x03 \x01(\x03R\fregisteredAt\x12\x1c\n" +
 	"\x06sealed\x18\x04 \x01(\fB\x04\xb0\xb5\x18\x01R\x06sealed\x12\x18\n" +
-	"\x04turn\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x04turn:x\x9a\xb5\x18t\b\x99\x03\x1a&to send notifications to their devices*\rnotifications0\x01@\x01J\x02\b\tR\x06deviceR\x06holderX\x01b\x0fpush_token_lifer\rregistered_at\"\x93\x01\n" +
-	"\rPushAttention\x12\x16\n" +
+	"\x04turn\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x04turn:w\x9a\xb5\x18s\b\x99\x03\x1a&to send notifications to their devices*\rnotifications0\x01@\x01J\x02\b\tR\x06deviceR\x06holderX\x01b\x0epush_token_ttlr\rregistered_at\"\x94\x01\n" +
+	"\x0ePushForeground\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\x9c\x03\x1a/to send no notifications while they use the app*\rnotifications0\x01@\x01X\x01r\x05until\"\xc5\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\x9c\x03\x1a/to send no notifications while they use the app*\rnotifications0\x01@\x01X\x01r\x05until\"\xc4\x01\n" +
 	"\n" +
 	"PushHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:z\x9a\xb5\x18v\b\x9a\x03\x1aMto end the notifications of an account when another one is used on its device0\x01@\x01X\x01b\x0fpush_token_lifej\auser_idr\x02at\"c\n" +
-	"\x0ePushEverything:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xba\x02\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:y\x9a\xb5\x18u\b\x9a\x03\x1aMto end the notifications of an account when another one is used on its device0\x01@\x01X\x01b\x0epush_token_ttlj\auser_idr\x02at\"b\n" +
+	"\rPushNotifyAll:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xba\x02\n" +
 	"\tPushQueue\x12-\n" +
 	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PushNoticeR\anotices\x12\x14\n" +
 	"\x05turns\x18\x02 \x01(\x04R\x05turns\x12\x1e\n" +
@@ -3541,7 +3542,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xad\x03\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xb9\x03\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3549,8 +3550,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x04 \x01(\x04R\athrough\x12\x14\n" +
 	"\x05shown\x18\x05 \x01(\x04R\x05shown\x12\x12\n" +
-	"\x04turn\x18\x06 \x01(\x04R\x04turn\x12\x17\n" +
-	"\aowed_at\x18\a \x01(\x03R\x06owedAt\x12\x12\n" +
+	"\x04turn\x18\x06 \x01(\x04R\x04turn\x12#\n" +
+	"\rpending_since\x18\a \x01(\x03R\fpendingSince\x12\x12\n" +
 	"\x04held\x18\b \x01(\bR\x04held\x12\x14\n" +
 	"\x05tried\x18\t \x01(\bR\x05tried\x12\x16\n" +
 	"\x06chosen\x18\n" +
@@ -3560,10 +3561,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"not_before\x18\f \x01(\x03R\tnotBefore\x12!\n" +
 	"\fsilent_until\x18\x0e \x01(\x03R\vsilentUntil\x12\x1a\n" +
 	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
-	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\"\x97\x01\n" +
-	"\fPushRecalled\x12\x18\n" +
+	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\"\x98\x01\n" +
+	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\xaf\r\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\xc4\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +
@@ -3572,16 +3573,17 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"Unregister\x12\x1e.kith.v1.UnregisterPushRequest\x1a\x1f.kith.v1.UnregisterPushResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12\\\n" +
 	"\vSetSettings\x12\x1f.kith.v1.SetPushSettingsRequest\x1a .kith.v1.SetPushSettingsResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12[\n" +
-	"\rSetForeground\x12\x1d.kith.v1.SetForegroundRequest\x1a\x1e.kith.v1.SetForegroundResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12q\n" +
-	"\rSetEverything\x12!.kith.v1.SetPushEverythingRequest\x1a\".kith.v1.SetPushEverythingResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12t\n" +
-	"\rGetEverything\x12!.kith.v1.GetPushEverythingRequest\x1a\".kith.v1.GetPushEverythingResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12S\n" +
-	"\x04Hold\x12\x1d.kith.v1.HoldPushTokenRequest\x1a\x1e.kith.v1.HoldPushTokenResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\x04Lose\x12\x1d.kith.v1.LosePushTokenRequest\x1a\x1e.kith.v1.LosePushTokenResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12j\n" +
-	"\tReceivers\x12\x1d.kith.v1.PushReceiversRequest\x1a\x1e.kith.v1.PushReceiversResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12F\n" +
-	"\x03Owe\x12\x17.kith.v1.OwePushRequest\x1a\x18.kith.v1.OwePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12M\n" +
+	"\rSetForeground\x12\x1d.kith.v1.SetForegroundRequest\x1a\x1e.kith.v1.SetForegroundResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12f\n" +
+	"\fSetNotifyAll\x12\x1c.kith.v1.SetNotifyAllRequest\x1a\x1d.kith.v1.SetNotifyAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
+	"\fGetNotifyAll\x12\x1c.kith.v1.GetNotifyAllRequest\x1a\x1d.kith.v1.GetNotifyAllResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +
+	"\n" +
+	"ClaimToken\x12\x1e.kith.v1.ClaimPushTokenRequest\x1a\x1f.kith.v1.ClaimPushTokenResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12X\n" +
+	"\tTokenLost\x12\x1d.kith.v1.PushTokenLostRequest\x1a\x1e.kith.v1.PushTokenLostResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12j\n" +
+	"\tReceivers\x12\x1d.kith.v1.PushReceiversRequest\x1a\x1e.kith.v1.PushReceiversResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12R\n" +
+	"\aEnqueue\x12\x1b.kith.v1.EnqueuePushRequest\x1a\x1c.kith.v1.EnqueuePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12M\n" +
 	"\x03Due\x12\x17.kith.v1.DuePushRequest\x1a\x18.kith.v1.DuePushResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12O\n" +
-	"\x06Settle\x12\x1a.kith.v1.SettlePushRequest\x1a\x1b.kith.v1.SettlePushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\aCompose\x12\x1b.kith.v1.ComposePushRequest\x1a\x1c.kith.v1.ComposePushResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\fRecordResult\x12 .kith.v1.RecordPushResultRequest\x1a!.kith.v1.RecordPushResultResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Remind\x12\x1a.kith.v1.RemindPushRequest\x1a\x1b.kith.v1.RemindPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
 	"\x06Review\x12\x1a.kith.v1.ReviewPushRequest\x1a\x1b.kith.v1.ReviewPushResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
 	"\n" +
@@ -3604,65 +3606,65 @@ func file_actors_feature_push_push_proto_rawDescGZIP() []byte {
 var file_actors_feature_push_push_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_actors_feature_push_push_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_actors_feature_push_push_proto_goTypes = []any{
-	(PushAddress_Provider)(0),         // 0: kith.v1.PushAddress.Provider
-	(SettlePushRequest_Outcome)(0),    // 1: kith.v1.SettlePushRequest.Outcome
-	(PushSettings_Preview)(0),         // 2: kith.v1.PushSettings.Preview
-	(*PushNotification)(nil),          // 3: kith.v1.PushNotification
-	(*PushAddress)(nil),               // 4: kith.v1.PushAddress
-	(*GetPushRequest)(nil),            // 5: kith.v1.GetPushRequest
-	(*GetPushResponse)(nil),           // 6: kith.v1.GetPushResponse
-	(*RegisterPushRequest)(nil),       // 7: kith.v1.RegisterPushRequest
-	(*RegisterPushResponse)(nil),      // 8: kith.v1.RegisterPushResponse
-	(*UnregisterPushRequest)(nil),     // 9: kith.v1.UnregisterPushRequest
-	(*UnregisterPushResponse)(nil),    // 10: kith.v1.UnregisterPushResponse
-	(*SetPushSettingsRequest)(nil),    // 11: kith.v1.SetPushSettingsRequest
-	(*SetPushSettingsResponse)(nil),   // 12: kith.v1.SetPushSettingsResponse
-	(*SetForegroundRequest)(nil),      // 13: kith.v1.SetForegroundRequest
-	(*SetForegroundResponse)(nil),     // 14: kith.v1.SetForegroundResponse
-	(*SetPushEverythingRequest)(nil),  // 15: kith.v1.SetPushEverythingRequest
-	(*SetPushEverythingResponse)(nil), // 16: kith.v1.SetPushEverythingResponse
-	(*GetPushEverythingRequest)(nil),  // 17: kith.v1.GetPushEverythingRequest
-	(*GetPushEverythingResponse)(nil), // 18: kith.v1.GetPushEverythingResponse
-	(*HoldPushTokenRequest)(nil),      // 19: kith.v1.HoldPushTokenRequest
-	(*HoldPushTokenResponse)(nil),     // 20: kith.v1.HoldPushTokenResponse
-	(*LosePushTokenRequest)(nil),      // 21: kith.v1.LosePushTokenRequest
-	(*LosePushTokenResponse)(nil),     // 22: kith.v1.LosePushTokenResponse
-	(*PushNews)(nil),                  // 23: kith.v1.PushNews
-	(*PushReceiversRequest)(nil),      // 24: kith.v1.PushReceiversRequest
-	(*PushReceiversResponse)(nil),     // 25: kith.v1.PushReceiversResponse
-	(*OwePushRequest)(nil),            // 26: kith.v1.OwePushRequest
-	(*OwePushResponse)(nil),           // 27: kith.v1.OwePushResponse
-	(*PushTarget)(nil),                // 28: kith.v1.PushTarget
-	(*DuePushRequest)(nil),            // 29: kith.v1.DuePushRequest
-	(*DuePushResponse)(nil),           // 30: kith.v1.DuePushResponse
-	(*ComposePushRequest)(nil),        // 31: kith.v1.ComposePushRequest
-	(*ComposePushResponse)(nil),       // 32: kith.v1.ComposePushResponse
-	(*SettlePushRequest)(nil),         // 33: kith.v1.SettlePushRequest
-	(*SettlePushResponse)(nil),        // 34: kith.v1.SettlePushResponse
-	(*ReviewPushRequest)(nil),         // 35: kith.v1.ReviewPushRequest
-	(*ReviewPushResponse)(nil),        // 36: kith.v1.ReviewPushResponse
-	(*ReviewPushesRequest)(nil),       // 37: kith.v1.ReviewPushesRequest
-	(*ReviewPushesResponse)(nil),      // 38: kith.v1.ReviewPushesResponse
-	(*RemindPushRequest)(nil),         // 39: kith.v1.RemindPushRequest
-	(*RemindPushResponse)(nil),        // 40: kith.v1.RemindPushResponse
-	(*PushReachableRequest)(nil),      // 41: kith.v1.PushReachableRequest
-	(*PushReachableResponse)(nil),     // 42: kith.v1.PushReachableResponse
-	(*PushPeekRequest)(nil),           // 43: kith.v1.PushPeekRequest
-	(*PushPeekResponse)(nil),          // 44: kith.v1.PushPeekResponse
-	(*PushChanged)(nil),               // 45: kith.v1.PushChanged
-	(*PushRegistered)(nil),            // 46: kith.v1.PushRegistered
-	(*PushDue)(nil),                   // 47: kith.v1.PushDue
-	(*PushGivenUp)(nil),               // 48: kith.v1.PushGivenUp
-	(*PushSettings)(nil),              // 49: kith.v1.PushSettings
-	(*PushToken)(nil),                 // 50: kith.v1.PushToken
-	(*PushAttention)(nil),             // 51: kith.v1.PushAttention
-	(*PushHolder)(nil),                // 52: kith.v1.PushHolder
-	(*PushEverything)(nil),            // 53: kith.v1.PushEverything
-	(*PushQueue)(nil),                 // 54: kith.v1.PushQueue
-	(*PushNotice)(nil),                // 55: kith.v1.PushNotice
-	(*PushRecalled)(nil),              // 56: kith.v1.PushRecalled
-	(*PushPeekResponse_Message)(nil),  // 57: kith.v1.PushPeekResponse.Message
-	(Conversation_Type)(0),            // 58: kith.v1.Conversation.Type
+	(PushAddress_Provider)(0),            // 0: kith.v1.PushAddress.Provider
+	(RecordPushResultRequest_Outcome)(0), // 1: kith.v1.RecordPushResultRequest.Outcome
+	(PushSettings_Preview)(0),            // 2: kith.v1.PushSettings.Preview
+	(*PushNotification)(nil),             // 3: kith.v1.PushNotification
+	(*PushAddress)(nil),                  // 4: kith.v1.PushAddress
+	(*GetPushRequest)(nil),               // 5: kith.v1.GetPushRequest
+	(*GetPushResponse)(nil),              // 6: kith.v1.GetPushResponse
+	(*RegisterPushRequest)(nil),          // 7: kith.v1.RegisterPushRequest
+	(*RegisterPushResponse)(nil),         // 8: kith.v1.RegisterPushResponse
+	(*UnregisterPushRequest)(nil),        // 9: kith.v1.UnregisterPushRequest
+	(*UnregisterPushResponse)(nil),       // 10: kith.v1.UnregisterPushResponse
+	(*SetPushSettingsRequest)(nil),       // 11: kith.v1.SetPushSettingsRequest
+	(*SetPushSettingsResponse)(nil),      // 12: kith.v1.SetPushSettingsResponse
+	(*SetForegroundRequest)(nil),         // 13: kith.v1.SetForegroundRequest
+	(*SetForegroundResponse)(nil),        // 14: kith.v1.SetForegroundResponse
+	(*SetNotifyAllRequest)(nil),          // 15: kith.v1.SetNotifyAllRequest
+	(*SetNotifyAllResponse)(nil),         // 16: kith.v1.SetNotifyAllResponse
+	(*GetNotifyAllRequest)(nil),          // 17: kith.v1.GetNotifyAllRequest
+	(*GetNotifyAllResponse)(nil),         // 18: kith.v1.GetNotifyAllResponse
+	(*ClaimPushTokenRequest)(nil),        // 19: kith.v1.ClaimPushTokenRequest
+	(*ClaimPushTokenResponse)(nil),       // 20: kith.v1.ClaimPushTokenResponse
+	(*PushTokenLostRequest)(nil),         // 21: kith.v1.PushTokenLostRequest
+	(*PushTokenLostResponse)(nil),        // 22: kith.v1.PushTokenLostResponse
+	(*PushLogRange)(nil),                 // 23: kith.v1.PushLogRange
+	(*PushReceiversRequest)(nil),         // 24: kith.v1.PushReceiversRequest
+	(*PushReceiversResponse)(nil),        // 25: kith.v1.PushReceiversResponse
+	(*EnqueuePushRequest)(nil),           // 26: kith.v1.EnqueuePushRequest
+	(*EnqueuePushResponse)(nil),          // 27: kith.v1.EnqueuePushResponse
+	(*PushTarget)(nil),                   // 28: kith.v1.PushTarget
+	(*DuePushRequest)(nil),               // 29: kith.v1.DuePushRequest
+	(*DuePushResponse)(nil),              // 30: kith.v1.DuePushResponse
+	(*ComposePushRequest)(nil),           // 31: kith.v1.ComposePushRequest
+	(*ComposePushResponse)(nil),          // 32: kith.v1.ComposePushResponse
+	(*RecordPushResultRequest)(nil),      // 33: kith.v1.RecordPushResultRequest
+	(*RecordPushResultResponse)(nil),     // 34: kith.v1.RecordPushResultResponse
+	(*ReviewPushRequest)(nil),            // 35: kith.v1.ReviewPushRequest
+	(*ReviewPushResponse)(nil),           // 36: kith.v1.ReviewPushResponse
+	(*ReviewPushesRequest)(nil),          // 37: kith.v1.ReviewPushesRequest
+	(*ReviewPushesResponse)(nil),         // 38: kith.v1.ReviewPushesResponse
+	(*RemindPushRequest)(nil),            // 39: kith.v1.RemindPushRequest
+	(*RemindPushResponse)(nil),           // 40: kith.v1.RemindPushResponse
+	(*PushReachableRequest)(nil),         // 41: kith.v1.PushReachableRequest
+	(*PushReachableResponse)(nil),        // 42: kith.v1.PushReachableResponse
+	(*PushPeekRequest)(nil),              // 43: kith.v1.PushPeekRequest
+	(*PushPeekResponse)(nil),             // 44: kith.v1.PushPeekResponse
+	(*PushChanged)(nil),                  // 45: kith.v1.PushChanged
+	(*PushRegistered)(nil),               // 46: kith.v1.PushRegistered
+	(*PushDue)(nil),                      // 47: kith.v1.PushDue
+	(*PushGivenUp)(nil),                  // 48: kith.v1.PushGivenUp
+	(*PushSettings)(nil),                 // 49: kith.v1.PushSettings
+	(*PushToken)(nil),                    // 50: kith.v1.PushToken
+	(*PushForeground)(nil),               // 51: kith.v1.PushForeground
+	(*PushHolder)(nil),                   // 52: kith.v1.PushHolder
+	(*PushNotifyAll)(nil),                // 53: kith.v1.PushNotifyAll
+	(*PushQueue)(nil),                    // 54: kith.v1.PushQueue
+	(*PushNotice)(nil),                   // 55: kith.v1.PushNotice
+	(*PushRetracted)(nil),                // 56: kith.v1.PushRetracted
+	(*PushPeekResponse_Message)(nil),     // 57: kith.v1.PushPeekResponse.Message
+	(Conversation_Type)(0),               // 58: kith.v1.Conversation.Type
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
@@ -3671,17 +3673,17 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 3: kith.v1.GetPushResponse.registered:type_name -> kith.v1.PushAddress.Provider
 	4,  // 4: kith.v1.RegisterPushRequest.address:type_name -> kith.v1.PushAddress
 	49, // 5: kith.v1.SetPushSettingsRequest.settings:type_name -> kith.v1.PushSettings
-	23, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushNews
-	23, // 7: kith.v1.OwePushRequest.news:type_name -> kith.v1.PushNews
-	28, // 8: kith.v1.OwePushResponse.due:type_name -> kith.v1.PushTarget
+	23, // 6: kith.v1.PushReceiversRequest.news:type_name -> kith.v1.PushLogRange
+	23, // 7: kith.v1.EnqueuePushRequest.news:type_name -> kith.v1.PushLogRange
+	28, // 8: kith.v1.EnqueuePushResponse.due:type_name -> kith.v1.PushTarget
 	0,  // 9: kith.v1.PushTarget.provider:type_name -> kith.v1.PushAddress.Provider
 	28, // 10: kith.v1.DuePushResponse.due:type_name -> kith.v1.PushTarget
 	55, // 11: kith.v1.ComposePushResponse.notice:type_name -> kith.v1.PushNotice
 	3,  // 12: kith.v1.ComposePushResponse.notification:type_name -> kith.v1.PushNotification
 	4,  // 13: kith.v1.ComposePushResponse.address:type_name -> kith.v1.PushAddress
 	28, // 14: kith.v1.ComposePushResponse.target:type_name -> kith.v1.PushTarget
-	55, // 15: kith.v1.SettlePushRequest.notice:type_name -> kith.v1.PushNotice
-	1,  // 16: kith.v1.SettlePushRequest.outcome:type_name -> kith.v1.SettlePushRequest.Outcome
+	55, // 15: kith.v1.RecordPushResultRequest.notice:type_name -> kith.v1.PushNotice
+	1,  // 16: kith.v1.RecordPushResultRequest.outcome:type_name -> kith.v1.RecordPushResultRequest.Outcome
 	58, // 17: kith.v1.PushPeekResponse.type:type_name -> kith.v1.Conversation.Type
 	57, // 18: kith.v1.PushPeekResponse.messages:type_name -> kith.v1.PushPeekResponse.Message
 	57, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
@@ -3695,15 +3697,15 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	9,  // 27: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
 	11, // 28: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
 	13, // 29: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	15, // 30: kith.v1.Push.SetEverything:input_type -> kith.v1.SetPushEverythingRequest
-	17, // 31: kith.v1.Push.GetEverything:input_type -> kith.v1.GetPushEverythingRequest
-	19, // 32: kith.v1.Push.Hold:input_type -> kith.v1.HoldPushTokenRequest
-	21, // 33: kith.v1.Push.Lose:input_type -> kith.v1.LosePushTokenRequest
+	15, // 30: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
+	17, // 31: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
+	19, // 32: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
+	21, // 33: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
 	24, // 34: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	26, // 35: kith.v1.Push.Owe:input_type -> kith.v1.OwePushRequest
+	26, // 35: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
 	29, // 36: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
 	31, // 37: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	33, // 38: kith.v1.Push.Settle:input_type -> kith.v1.SettlePushRequest
+	33, // 38: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
 	39, // 39: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
 	35, // 40: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
 	37, // 41: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
@@ -3714,15 +3716,15 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	10, // 46: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
 	12, // 47: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
 	14, // 48: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	16, // 49: kith.v1.Push.SetEverything:output_type -> kith.v1.SetPushEverythingResponse
-	18, // 50: kith.v1.Push.GetEverything:output_type -> kith.v1.GetPushEverythingResponse
-	20, // 51: kith.v1.Push.Hold:output_type -> kith.v1.HoldPushTokenResponse
-	22, // 52: kith.v1.Push.Lose:output_type -> kith.v1.LosePushTokenResponse
+	16, // 49: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
+	18, // 50: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
+	20, // 51: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
+	22, // 52: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
 	25, // 53: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	27, // 54: kith.v1.Push.Owe:output_type -> kith.v1.OwePushResponse
+	27, // 54: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
 	30, // 55: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
 	32, // 56: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	34, // 57: kith.v1.Push.Settle:output_type -> kith.v1.SettlePushResponse
+	34, // 57: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
 	40, // 58: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
 	36, // 59: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
 	38, // 60: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse

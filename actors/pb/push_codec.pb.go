@@ -113,91 +113,91 @@ func (m *SetForegroundResponse) CloneVT() *SetForegroundResponse {
 	return ProtoClone(m).(*SetForegroundResponse)
 }
 
-func (m *SetPushEverythingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SetPushEverythingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetPushEverythingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetNotifyAllRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetNotifyAllRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetNotifyAllRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetPushEverythingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetPushEverythingRequest) CloneVT() *SetPushEverythingRequest {
-	return ProtoClone(m).(*SetPushEverythingRequest)
+func (m *SetNotifyAllRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetNotifyAllRequest) CloneVT() *SetNotifyAllRequest {
+	return ProtoClone(m).(*SetNotifyAllRequest)
 }
 
-func (m *SetPushEverythingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SetPushEverythingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetPushEverythingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetNotifyAllResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetNotifyAllResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetNotifyAllResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetPushEverythingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetPushEverythingResponse) CloneVT() *SetPushEverythingResponse {
-	return ProtoClone(m).(*SetPushEverythingResponse)
+func (m *SetNotifyAllResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetNotifyAllResponse) CloneVT() *SetNotifyAllResponse {
+	return ProtoClone(m).(*SetNotifyAllResponse)
 }
 
-func (m *GetPushEverythingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *GetPushEverythingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *GetPushEverythingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetNotifyAllRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNotifyAllRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNotifyAllRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *GetPushEverythingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *GetPushEverythingRequest) CloneVT() *GetPushEverythingRequest {
-	return ProtoClone(m).(*GetPushEverythingRequest)
+func (m *GetNotifyAllRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNotifyAllRequest) CloneVT() *GetNotifyAllRequest {
+	return ProtoClone(m).(*GetNotifyAllRequest)
 }
 
-func (m *GetPushEverythingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *GetPushEverythingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *GetPushEverythingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *GetNotifyAllResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNotifyAllResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNotifyAllResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *GetPushEverythingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *GetPushEverythingResponse) CloneVT() *GetPushEverythingResponse {
-	return ProtoClone(m).(*GetPushEverythingResponse)
+func (m *GetNotifyAllResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNotifyAllResponse) CloneVT() *GetNotifyAllResponse {
+	return ProtoClone(m).(*GetNotifyAllResponse)
 }
 
-func (m *HoldPushTokenRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldPushTokenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldPushTokenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimPushTokenRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimPushTokenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimPushTokenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *HoldPushTokenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *HoldPushTokenRequest) CloneVT() *HoldPushTokenRequest {
-	return ProtoClone(m).(*HoldPushTokenRequest)
+func (m *ClaimPushTokenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimPushTokenRequest) CloneVT() *ClaimPushTokenRequest {
+	return ProtoClone(m).(*ClaimPushTokenRequest)
 }
 
-func (m *HoldPushTokenResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *HoldPushTokenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *HoldPushTokenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ClaimPushTokenResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimPushTokenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimPushTokenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *HoldPushTokenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *HoldPushTokenResponse) CloneVT() *HoldPushTokenResponse {
-	return ProtoClone(m).(*HoldPushTokenResponse)
+func (m *ClaimPushTokenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimPushTokenResponse) CloneVT() *ClaimPushTokenResponse {
+	return ProtoClone(m).(*ClaimPushTokenResponse)
 }
 
-func (m *LosePushTokenRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *LosePushTokenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LosePushTokenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PushTokenLostRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *PushTokenLostRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PushTokenLostRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LosePushTokenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LosePushTokenRequest) CloneVT() *LosePushTokenRequest {
-	return ProtoClone(m).(*LosePushTokenRequest)
+func (m *PushTokenLostRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PushTokenLostRequest) CloneVT() *PushTokenLostRequest {
+	return ProtoClone(m).(*PushTokenLostRequest)
 }
 
-func (m *LosePushTokenResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *LosePushTokenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *LosePushTokenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *PushTokenLostResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *PushTokenLostResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PushTokenLostResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *LosePushTokenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *LosePushTokenResponse) CloneVT() *LosePushTokenResponse {
-	return ProtoClone(m).(*LosePushTokenResponse)
+func (m *PushTokenLostResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PushTokenLostResponse) CloneVT() *PushTokenLostResponse {
+	return ProtoClone(m).(*PushTokenLostResponse)
 }
 
-func (m *PushNews) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PushNews) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PushNews) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PushNews) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PushNews) CloneVT() *PushNews                           { return ProtoClone(m).(*PushNews) }
+func (m *PushLogRange) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PushLogRange) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PushLogRange) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PushLogRange) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PushLogRange) CloneVT() *PushLogRange                       { return ProtoClone(m).(*PushLogRange) }
 
 func (m *PushReceiversRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *PushReceiversRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -219,21 +219,25 @@ func (m *PushReceiversResponse) CloneVT() *PushReceiversResponse {
 	return ProtoClone(m).(*PushReceiversResponse)
 }
 
-func (m *OwePushRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *OwePushRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OwePushRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *EnqueuePushRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *EnqueuePushRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *EnqueuePushRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OwePushRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *OwePushRequest) CloneVT() *OwePushRequest   { return ProtoClone(m).(*OwePushRequest) }
+func (m *EnqueuePushRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *EnqueuePushRequest) CloneVT() *EnqueuePushRequest {
+	return ProtoClone(m).(*EnqueuePushRequest)
+}
 
-func (m *OwePushResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *OwePushResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *OwePushResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *EnqueuePushResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *EnqueuePushResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *EnqueuePushResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *OwePushResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *OwePushResponse) CloneVT() *OwePushResponse  { return ProtoClone(m).(*OwePushResponse) }
+func (m *EnqueuePushResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *EnqueuePushResponse) CloneVT() *EnqueuePushResponse {
+	return ProtoClone(m).(*EnqueuePushResponse)
+}
 
 func (m *PushTarget) SizeVT() int                                  { return ProtoSize(m) }
 func (m *PushTarget) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -277,22 +281,24 @@ func (m *ComposePushResponse) CloneVT() *ComposePushResponse {
 	return ProtoClone(m).(*ComposePushResponse)
 }
 
-func (m *SettlePushRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SettlePushRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettlePushRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordPushResultRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordPushResultRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordPushResultRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettlePushRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *SettlePushRequest) CloneVT() *SettlePushRequest { return ProtoClone(m).(*SettlePushRequest) }
+func (m *RecordPushResultRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordPushResultRequest) CloneVT() *RecordPushResultRequest {
+	return ProtoClone(m).(*RecordPushResultRequest)
+}
 
-func (m *SettlePushResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SettlePushResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettlePushResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RecordPushResultResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecordPushResultResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecordPushResultResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettlePushResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettlePushResponse) CloneVT() *SettlePushResponse {
-	return ProtoClone(m).(*SettlePushResponse)
+func (m *RecordPushResultResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecordPushResultResponse) CloneVT() *RecordPushResultResponse {
+	return ProtoClone(m).(*RecordPushResultResponse)
 }
 
 func (m *ReviewPushRequest) SizeVT() int                { return ProtoSize(m) }
@@ -435,11 +441,13 @@ func (m *PushToken) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *PushToken) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *PushToken) CloneVT() *PushToken                          { return ProtoClone(m).(*PushToken) }
 
-func (m *PushAttention) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PushAttention) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PushAttention) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PushAttention) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PushAttention) CloneVT() *PushAttention                      { return ProtoClone(m).(*PushAttention) }
+func (m *PushForeground) SizeVT() int                { return ProtoSize(m) }
+func (m *PushForeground) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PushForeground) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PushForeground) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PushForeground) CloneVT() *PushForeground   { return ProtoClone(m).(*PushForeground) }
 
 func (m *PushHolder) SizeVT() int                                  { return ProtoSize(m) }
 func (m *PushHolder) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -447,13 +455,11 @@ func (m *PushHolder) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *PushHolder) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *PushHolder) CloneVT() *PushHolder                         { return ProtoClone(m).(*PushHolder) }
 
-func (m *PushEverything) SizeVT() int                { return ProtoSize(m) }
-func (m *PushEverything) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PushEverything) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *PushEverything) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PushEverything) CloneVT() *PushEverything   { return ProtoClone(m).(*PushEverything) }
+func (m *PushNotifyAll) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PushNotifyAll) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PushNotifyAll) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PushNotifyAll) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PushNotifyAll) CloneVT() *PushNotifyAll                      { return ProtoClone(m).(*PushNotifyAll) }
 
 func (m *PushQueue) SizeVT() int                                  { return ProtoSize(m) }
 func (m *PushQueue) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -467,8 +473,8 @@ func (m *PushNotice) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *PushNotice) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *PushNotice) CloneVT() *PushNotice                         { return ProtoClone(m).(*PushNotice) }
 
-func (m *PushRecalled) SizeVT() int                                  { return ProtoSize(m) }
-func (m *PushRecalled) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *PushRecalled) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *PushRecalled) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *PushRecalled) CloneVT() *PushRecalled                       { return ProtoClone(m).(*PushRecalled) }
+func (m *PushRetracted) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PushRetracted) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PushRetracted) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PushRetracted) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PushRetracted) CloneVT() *PushRetracted                      { return ProtoClone(m).(*PushRetracted) }

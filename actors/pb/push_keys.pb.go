@@ -29,21 +29,21 @@ func PushTokenByDevice(device string) Prefix[PushTokenKey] {
 	return Prefix[PushTokenKey](Key(nil).Str(device))
 }
 
-// PushEverythingKey is the key of a row of PushEverything.
-type PushEverythingKey struct {
+// PushNotifyAllKey is the key of a row of PushNotifyAll.
+type PushNotifyAllKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (PushEverythingKey) Row() *PushEverything { return nil }
+func (PushNotifyAllKey) Row() *PushNotifyAll { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k PushEverythingKey) AppendTo(b Key) Key {
+func (k PushNotifyAllKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (PushEverythingKey) TakeFrom(b Key) (k PushEverythingKey, rest Key) {
+func (PushNotifyAllKey) TakeFrom(b Key) (k PushNotifyAllKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }

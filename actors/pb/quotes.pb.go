@@ -33,7 +33,7 @@ type Quote struct {
 	Forwarded      bool                   `protobuf:"varint,7,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // These are not the author's own words.
 	Generated      bool                   `protobuf:"varint,8,opt,name=generated,proto3" json:"generated,omitempty"` // A model has written them.
 	// Only for a comment, whose conversation is a thread: the id of the tribe or the page, and the seq of the post.
-	Under         uint64 `protobuf:"varint,9,opt,name=under,proto3" json:"under,omitempty"`
+	ParentId      uint64 `protobuf:"varint,9,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`
 	Post          uint64 `protobuf:"varint,10,opt,name=post,proto3" json:"post,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -125,9 +125,9 @@ func (x *Quote) GetGenerated() bool {
 	return false
 }
 
-func (x *Quote) GetUnder() uint64 {
+func (x *Quote) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
@@ -143,7 +143,7 @@ var File_actors_conversation_quotes_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_quotes_proto_rawDesc = "" +
 	"\n" +
-	" actors/conversation/quotes.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xf0\x01\n" +
+	" actors/conversation/quotes.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xf7\x01\n" +
 	"\x05Quote\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -152,8 +152,8 @@ const file_actors_conversation_quotes_proto_rawDesc = "" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x06 \x01(\tR\x04type\x12\x1c\n" +
 	"\tforwarded\x18\a \x01(\bR\tforwarded\x12\x1c\n" +
-	"\tgenerated\x18\b \x01(\bR\tgenerated\x12\x14\n" +
-	"\x05under\x18\t \x01(\x04R\x05under\x12\x12\n" +
+	"\tgenerated\x18\b \x01(\bR\tgenerated\x12\x1b\n" +
+	"\tparent_id\x18\t \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\n" +
 	" \x01(\x04R\x04postB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 

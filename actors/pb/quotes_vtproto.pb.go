@@ -32,7 +32,7 @@ func (m *Quote) CloneVT() *Quote {
 	r.Type = m.Type
 	r.Forwarded = m.Forwarded
 	r.Generated = m.Generated
-	r.Under = m.Under
+	r.ParentId = m.ParentId
 	r.Post = m.Post
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
@@ -80,8 +80,8 @@ func (m *Quote) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x50
 	}
-	if m.Under != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+	if m.ParentId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ParentId))
 		i--
 		dAtA[i] = 0x48
 	}
@@ -177,8 +177,8 @@ func (m *Quote) SizeVT() (n int) {
 	if m.Generated {
 		n += 2
 	}
-	if m.Under != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Under))
+	if m.ParentId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ParentId))
 	}
 	if m.Post != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Post))
@@ -411,9 +411,9 @@ func (m *Quote) UnmarshalVT(dAtA []byte) error {
 			m.Generated = bool(v != 0)
 		case 9:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ParentId", wireType)
 			}
-			m.Under = 0
+			m.ParentId = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -423,7 +423,7 @@ func (m *Quote) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Under |= uint64(b&0x7F) << shift
+				m.ParentId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

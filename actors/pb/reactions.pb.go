@@ -590,8 +590,8 @@ func (x *Reacted) GetSeq() uint64 {
 	return 0
 }
 
-// ReactionsNow contains the new counts after a Reacted event, for clients that are connected.
-type ReactionsNow struct {
+// ReactionCountsChanged contains the new counts after a Reacted event, for clients that are connected.
+type ReactionCountsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
 	Counts        []*ReactionCount       `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"`
@@ -599,20 +599,20 @@ type ReactionsNow struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReactionsNow) Reset() {
-	*x = ReactionsNow{}
+func (x *ReactionCountsChanged) Reset() {
+	*x = ReactionCountsChanged{}
 	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReactionsNow) String() string {
+func (x *ReactionCountsChanged) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReactionsNow) ProtoMessage() {}
+func (*ReactionCountsChanged) ProtoMessage() {}
 
-func (x *ReactionsNow) ProtoReflect() protoreflect.Message {
+func (x *ReactionCountsChanged) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -624,19 +624,19 @@ func (x *ReactionsNow) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReactionsNow.ProtoReflect.Descriptor instead.
-func (*ReactionsNow) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReactionCountsChanged.ProtoReflect.Descriptor instead.
+func (*ReactionCountsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *ReactionsNow) GetSeq() uint64 {
+func (x *ReactionCountsChanged) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ReactionsNow) GetCounts() []*ReactionCount {
+func (x *ReactionCountsChanged) GetCounts() []*ReactionCount {
 	if x != nil {
 		return x.Counts
 	}
@@ -707,7 +707,7 @@ func (x *Reaction) GetSeq() uint64 {
 // ReactionCounts contains the number of reactions to a message.
 type ReactionCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Emoji         []*Reacting            `protobuf:"bytes,1,rep,name=emoji,proto3" json:"emoji,omitempty"` // In the order in which they were first used.
+	Emoji         []*EmojiTally          `protobuf:"bytes,1,rep,name=emoji,proto3" json:"emoji,omitempty"` // In the order in which they were first used.
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`    // Seq of the last Reacted event.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -743,7 +743,7 @@ func (*ReactionCounts) Descriptor() ([]byte, []int) {
 	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *ReactionCounts) GetEmoji() []*Reacting {
+func (x *ReactionCounts) GetEmoji() []*EmojiTally {
 	if x != nil {
 		return x.Emoji
 	}
@@ -757,7 +757,7 @@ func (x *ReactionCounts) GetSeq() uint64 {
 	return 0
 }
 
-type Reacting struct {
+type EmojiTally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Emoji         string                 `protobuf:"bytes,1,opt,name=emoji,proto3" json:"emoji,omitempty"`
 	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
@@ -766,20 +766,20 @@ type Reacting struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Reacting) Reset() {
-	*x = Reacting{}
+func (x *EmojiTally) Reset() {
+	*x = EmojiTally{}
 	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Reacting) String() string {
+func (x *EmojiTally) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Reacting) ProtoMessage() {}
+func (*EmojiTally) ProtoMessage() {}
 
-func (x *Reacting) ProtoReflect() protoreflect.Message {
+func (x *EmojiTally) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_reactions_reactions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -791,26 +791,26 @@ func (x *Reacting) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Reacting.ProtoReflect.Descriptor instead.
-func (*Reacting) Descriptor() ([]byte, []int) {
+// Deprecated: Use EmojiTally.ProtoReflect.Descriptor instead.
+func (*EmojiTally) Descriptor() ([]byte, []int) {
 	return file_actors_feature_reactions_reactions_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *Reacting) GetEmoji() string {
+func (x *EmojiTally) GetEmoji() string {
 	if x != nil {
 		return x.Emoji
 	}
 	return ""
 }
 
-func (x *Reacting) GetCount() uint32 {
+func (x *EmojiTally) GetCount() uint32 {
 	if x != nil {
 		return x.Count
 	}
 	return 0
 }
 
-func (x *Reacting) GetFirst() []uint32 {
+func (x *EmojiTally) GetFirst() []uint32 {
 	if x != nil {
 		return x.First
 	}
@@ -858,19 +858,20 @@ const file_actors_feature_reactions_reactions_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\"'\n" +
 	"\aReacted\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\n" +
-	"\x92\xb5\x18\x06\bp\x10\x02\x18\x01\"\\\n" +
-	"\fReactionsNow\x12\x10\n" +
+	"\x92\xb5\x18\x06\bp\x10\x02\x18\x01\"e\n" +
+	"\x15ReactionCountsChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12.\n" +
 	"\x06counts\x18\x02 \x03(\v2\x16.kith.v1.ReactionCountR\x06counts:\n" +
 	"\x92\xb5\x18\x06\bq\x10\x03\x18\x01\"\x8b\x01\n" +
 	"\bReaction\x12\x14\n" +
 	"\x05emoji\x18\x01 \x03(\tR\x05emoji\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq:G\x9a\xb5\x18C\bP\x1a\x17to show who reacted how*\x1cconversations/<id>/reactions0\x03@\x01J\x02\x01\x02X\x02\"\x87\x01\n" +
-	"\x0eReactionCounts\x12'\n" +
-	"\x05emoji\x18\x01 \x03(\v2\x11.kith.v1.ReactingR\x05emoji\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq::\x9a\xb5\x186\bQ\x1a\x1cto show how many reacted how0\x03@\x01J\x01\x01X\x02j\vemoji.first\"L\n" +
-	"\bReacting\x12\x14\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq:G\x9a\xb5\x18C\bP\x1a\x17to show who reacted how*\x1cconversations/<id>/reactions0\x03@\x01J\x02\x01\x02X\x02\"\x89\x01\n" +
+	"\x0eReactionCounts\x12)\n" +
+	"\x05emoji\x18\x01 \x03(\v2\x13.kith.v1.EmojiTallyR\x05emoji\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq::\x9a\xb5\x186\bQ\x1a\x1cto show how many reacted how0\x03@\x01J\x01\x01X\x02j\vemoji.first\"N\n" +
+	"\n" +
+	"EmojiTally\x12\x14\n" +
 	"\x05emoji\x18\x01 \x01(\tR\x05emoji\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
 	"\x05first\x18\x03 \x03(\rR\x05first2\xac\x02\n" +
@@ -903,17 +904,17 @@ var file_actors_feature_reactions_reactions_proto_goTypes = []any{
 	(*ReactionActorsResponse)(nil), // 7: kith.v1.ReactionActorsResponse
 	(*ReactionActor)(nil),          // 8: kith.v1.ReactionActor
 	(*Reacted)(nil),                // 9: kith.v1.Reacted
-	(*ReactionsNow)(nil),           // 10: kith.v1.ReactionsNow
+	(*ReactionCountsChanged)(nil),  // 10: kith.v1.ReactionCountsChanged
 	(*Reaction)(nil),               // 11: kith.v1.Reaction
 	(*ReactionCounts)(nil),         // 12: kith.v1.ReactionCounts
-	(*Reacting)(nil),               // 13: kith.v1.Reacting
+	(*EmojiTally)(nil),             // 13: kith.v1.EmojiTally
 }
 var file_actors_feature_reactions_reactions_proto_depIdxs = []int32{
 	4,  // 0: kith.v1.ListReactionsResponse.messages:type_name -> kith.v1.MessageReactions
 	5,  // 1: kith.v1.MessageReactions.counts:type_name -> kith.v1.ReactionCount
 	8,  // 2: kith.v1.ReactionActorsResponse.actors:type_name -> kith.v1.ReactionActor
-	5,  // 3: kith.v1.ReactionsNow.counts:type_name -> kith.v1.ReactionCount
-	13, // 4: kith.v1.ReactionCounts.emoji:type_name -> kith.v1.Reacting
+	5,  // 3: kith.v1.ReactionCountsChanged.counts:type_name -> kith.v1.ReactionCount
+	13, // 4: kith.v1.ReactionCounts.emoji:type_name -> kith.v1.EmojiTally
 	0,  // 5: kith.v1.Reactions.React:input_type -> kith.v1.ReactRequest
 	2,  // 6: kith.v1.Reactions.List:input_type -> kith.v1.ListReactionsRequest
 	6,  // 7: kith.v1.Reactions.Actors:input_type -> kith.v1.ReactionActorsRequest

@@ -81,11 +81,15 @@ func (m *Reacted) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMa
 func (m *Reacted) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Reacted) CloneVT() *Reacted                            { return ProtoClone(m).(*Reacted) }
 
-func (m *ReactionsNow) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ReactionsNow) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ReactionsNow) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ReactionsNow) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ReactionsNow) CloneVT() *ReactionsNow                       { return ProtoClone(m).(*ReactionsNow) }
+func (m *ReactionCountsChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *ReactionCountsChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReactionCountsChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ReactionCountsChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReactionCountsChanged) CloneVT() *ReactionCountsChanged {
+	return ProtoClone(m).(*ReactionCountsChanged)
+}
 
 func (m *Reaction) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Reaction) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -101,8 +105,8 @@ func (m *ReactionCounts) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ReactionCounts) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ReactionCounts) CloneVT() *ReactionCounts   { return ProtoClone(m).(*ReactionCounts) }
 
-func (m *Reacting) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Reacting) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Reacting) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Reacting) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Reacting) CloneVT() *Reacting                           { return ProtoClone(m).(*Reacting) }
+func (m *EmojiTally) SizeVT() int                                  { return ProtoSize(m) }
+func (m *EmojiTally) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *EmojiTally) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *EmojiTally) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *EmojiTally) CloneVT() *EmojiTally                         { return ProtoClone(m).(*EmojiTally) }

@@ -700,7 +700,7 @@ func (*ShareResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{13}
 }
 
-type GlanceRequest struct {
+type DialogSummaryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	// Asks whether something changed for the caller in a commit above `since` and up to `until`.
@@ -711,20 +711,20 @@ type GlanceRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GlanceRequest) Reset() {
-	*x = GlanceRequest{}
+func (x *DialogSummaryRequest) Reset() {
+	*x = DialogSummaryRequest{}
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GlanceRequest) String() string {
+func (x *DialogSummaryRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GlanceRequest) ProtoMessage() {}
+func (*DialogSummaryRequest) ProtoMessage() {}
 
-func (x *GlanceRequest) ProtoReflect() protoreflect.Message {
+func (x *DialogSummaryRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -736,40 +736,40 @@ func (x *GlanceRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GlanceRequest.ProtoReflect.Descriptor instead.
-func (*GlanceRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogSummaryRequest.ProtoReflect.Descriptor instead.
+func (*DialogSummaryRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *GlanceRequest) GetConversationId() uint64 {
+func (x *DialogSummaryRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *GlanceRequest) GetSince() uint64 {
+func (x *DialogSummaryRequest) GetSince() uint64 {
 	if x != nil {
 		return x.Since
 	}
 	return 0
 }
 
-func (x *GlanceRequest) GetUntil() uint64 {
+func (x *DialogSummaryRequest) GetUntil() uint64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *GlanceRequest) GetCount() bool {
+func (x *DialogSummaryRequest) GetCount() bool {
 	if x != nil {
 		return x.Count
 	}
 	return false
 }
 
-type GlanceResponse struct {
+type DialogSummaryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Changed       bool                   `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Time of the last message, in Unix milliseconds; 0: there is no message.
@@ -779,20 +779,20 @@ type GlanceResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GlanceResponse) Reset() {
-	*x = GlanceResponse{}
+func (x *DialogSummaryResponse) Reset() {
+	*x = DialogSummaryResponse{}
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GlanceResponse) String() string {
+func (x *DialogSummaryResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GlanceResponse) ProtoMessage() {}
+func (*DialogSummaryResponse) ProtoMessage() {}
 
-func (x *GlanceResponse) ProtoReflect() protoreflect.Message {
+func (x *DialogSummaryResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -804,33 +804,33 @@ func (x *GlanceResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GlanceResponse.ProtoReflect.Descriptor instead.
-func (*GlanceResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use DialogSummaryResponse.ProtoReflect.Descriptor instead.
+func (*DialogSummaryResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *GlanceResponse) GetChanged() bool {
+func (x *DialogSummaryResponse) GetChanged() bool {
 	if x != nil {
 		return x.Changed
 	}
 	return false
 }
 
-func (x *GlanceResponse) GetAt() int64 {
+func (x *DialogSummaryResponse) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *GlanceResponse) GetUnread() uint32 {
+func (x *DialogSummaryResponse) GetUnread() uint32 {
 	if x != nil {
 		return x.Unread
 	}
 	return 0
 }
 
-func (x *GlanceResponse) GetMentions() uint32 {
+func (x *DialogSummaryResponse) GetMentions() uint32 {
 	if x != nil {
 		return x.Mentions
 	}
@@ -920,7 +920,7 @@ type StateResponse struct {
 	// Seqs of messages that the caller deleted for themselves in this time.
 	Hidden        []uint64    `protobuf:"varint,6,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
 	Info          *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent: the caller is no longer a member.
-	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in GlanceResponse; only with `until`.
+	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in DialogSummaryResponse; only with `until`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1033,9 +1033,9 @@ type DialogInfo struct {
 	ProtectedByMe bool   `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // Only in a direct conversation: the member wants it to be protected.
 	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // The member is discreet here. Nobody else sees this.
 	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // Only of a page: user id of its owner. Show their name.
-	Under         uint64 `protobuf:"varint,12,opt,name=under,proto3" json:"under,omitempty"`                                       // Id of the tribe to which a group belongs; 0: none.
+	ParentId      uint64 `protobuf:"varint,12,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                 // Id of the tribe to which a group belongs; 0: none.
 	// Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts.
-	Special       *MemberRights `protobuf:"bytes,13,opt,name=special,proto3" json:"special,omitempty"`
+	CustomRights  *MemberRights `protobuf:"bytes,13,opt,name=custom_rights,json=customRights,proto3" json:"custom_rights,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,16 +1147,16 @@ func (x *DialogInfo) GetPageOf() string {
 	return ""
 }
 
-func (x *DialogInfo) GetUnder() uint64 {
+func (x *DialogInfo) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
 
-func (x *DialogInfo) GetSpecial() *MemberRights {
+func (x *DialogInfo) GetCustomRights() *MemberRights {
 	if x != nil {
-		return x.Special
+		return x.CustomRights
 	}
 	return nil
 }
@@ -1418,13 +1418,13 @@ func (x *SharingChanged) GetOn() bool {
 	return false
 }
 
-// A Marker contains how far a member has read. It never moves back. When a member sends a
+// A ReadMarker contains how far a member has read. It never moves back. When a member sends a
 // message, they have read everything before it. To write fewer rows, the row is not updated
 // for each of these messages: a message of theirs within 64 messages after the marker counts
 // as the marker. Only if they sent none in that range does their next message move the row.
-type Marker struct {
+type ReadMarker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stamp         uint64                 `protobuf:"fixed64,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	Read          uint64                 `protobuf:"varint,2,opt,name=read,proto3" json:"read,omitempty"`           // Seq of the last message that they have read.
 	Ordinal       uint64                 `protobuf:"varint,3,opt,name=ordinal,proto3" json:"ordinal,omitempty"`     // Ordinal of that message.
 	Delivered     uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // Seq of the last message that was delivered to them.
@@ -1435,20 +1435,20 @@ type Marker struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Marker) Reset() {
-	*x = Marker{}
+func (x *ReadMarker) Reset() {
+	*x = ReadMarker{}
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Marker) String() string {
+func (x *ReadMarker) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Marker) ProtoMessage() {}
+func (*ReadMarker) ProtoMessage() {}
 
-func (x *Marker) ProtoReflect() protoreflect.Message {
+func (x *ReadMarker) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1460,54 +1460,54 @@ func (x *Marker) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Marker.ProtoReflect.Descriptor instead.
-func (*Marker) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReadMarker.ProtoReflect.Descriptor instead.
+func (*ReadMarker) Descriptor() ([]byte, []int) {
 	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *Marker) GetStamp() uint64 {
+func (x *ReadMarker) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
 
-func (x *Marker) GetRead() uint64 {
+func (x *ReadMarker) GetRead() uint64 {
 	if x != nil {
 		return x.Read
 	}
 	return 0
 }
 
-func (x *Marker) GetOrdinal() uint64 {
+func (x *ReadMarker) GetOrdinal() uint64 {
 	if x != nil {
 		return x.Ordinal
 	}
 	return 0
 }
 
-func (x *Marker) GetDelivered() uint64 {
+func (x *ReadMarker) GetDelivered() uint64 {
 	if x != nil {
 		return x.Delivered
 	}
 	return 0
 }
 
-func (x *Marker) GetOff() bool {
+func (x *ReadMarker) GetOff() bool {
 	if x != nil {
 		return x.Off
 	}
 	return false
 }
 
-func (x *Marker) GetWrote() uint64 {
+func (x *ReadMarker) GetWrote() uint64 {
 	if x != nil {
 		return x.Wrote
 	}
 	return 0
 }
 
-func (x *Marker) GetDiscreet() bool {
+func (x *ReadMarker) GetDiscreet() bool {
 	if x != nil {
 		return x.Discreet
 	}
@@ -1559,9 +1559,9 @@ func (x *Mentions) GetMembers() []uint32 {
 	return nil
 }
 
-// SharingSet contains the user's setting for read receipts. Without a row, they are on and
+// ReceiptSetting contains the user's setting for read receipts. Without a row, they are on and
 // were never changed.
-type SharingSet struct {
+type ReceiptSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Off           bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"`
 	Changes       uint32                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"` // Number of changes of the setting.
@@ -1569,20 +1569,20 @@ type SharingSet struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SharingSet) Reset() {
-	*x = SharingSet{}
+func (x *ReceiptSetting) Reset() {
+	*x = ReceiptSetting{}
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SharingSet) String() string {
+func (x *ReceiptSetting) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SharingSet) ProtoMessage() {}
+func (*ReceiptSetting) ProtoMessage() {}
 
-func (x *SharingSet) ProtoReflect() protoreflect.Message {
+func (x *ReceiptSetting) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_receipts_receipts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1594,19 +1594,19 @@ func (x *SharingSet) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SharingSet.ProtoReflect.Descriptor instead.
-func (*SharingSet) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReceiptSetting.ProtoReflect.Descriptor instead.
+func (*ReceiptSetting) Descriptor() ([]byte, []int) {
 	return file_actors_feature_receipts_receipts_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *SharingSet) GetOff() bool {
+func (x *ReceiptSetting) GetOff() bool {
 	if x != nil {
 		return x.Off
 	}
 	return false
 }
 
-func (x *SharingSet) GetChanges() uint32 {
+func (x *ReceiptSetting) GetChanges() uint32 {
 	if x != nil {
 		return x.Changes
 	}
@@ -1655,13 +1655,13 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\fShareRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\"\x0f\n" +
-	"\rShareResponse\"z\n" +
-	"\rGlanceRequest\x12'\n" +
+	"\rShareResponse\"\x81\x01\n" +
+	"\x14DialogSummaryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x04R\x05until\x12\x14\n" +
-	"\x05count\x18\x04 \x01(\bR\x05count\"n\n" +
-	"\x0eGlanceResponse\x12\x18\n" +
+	"\x05count\x18\x04 \x01(\bR\x05count\"u\n" +
+	"\x15DialogSummaryResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06unread\x18\x03 \x01(\rR\x06unread\x12\x1a\n" +
@@ -1679,7 +1679,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05reset\x18\x05 \x01(\bR\x05reset\x12\x16\n" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
-	"\x02at\x18\b \x01(\x03R\x02at\"\xbd\x03\n" +
+	"\x02at\x18\b \x01(\x03R\x02at\"\xcf\x03\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
@@ -1695,9 +1695,9 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x0fprotected_by_me\x18\t \x01(\bR\rprotectedByMe\x12\x1a\n" +
 	"\bdiscreet\x18\n" +
 	" \x01(\bR\bdiscreet\x12\x17\n" +
-	"\apage_of\x18\v \x01(\tR\x06pageOf\x12\x14\n" +
-	"\x05under\x18\f \x01(\x04R\x05under\x12/\n" +
-	"\aspecial\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\aspecial\"\xef\x01\n" +
+	"\apage_of\x18\v \x01(\tR\x06pageOf\x12\x1b\n" +
+	"\tparent_id\x18\f \x01(\x04R\bparentId\x12:\n" +
+	"\rcustom_rights\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\fcustomRights\"\xef\x01\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
@@ -1717,9 +1717,10 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\ba\x10\x03\x18\x01\",\n" +
 	"\x0eSharingChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on:\n" +
-	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xbc\x02\n" +
-	"\x06Marker\x12\x1a\n" +
-	"\x05stamp\x18\x01 \x01(\x06B\x04\xb0\xb5\x18\x01R\x05stamp\x12\x12\n" +
+	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xc6\x02\n" +
+	"\n" +
+	"ReadMarker\x12 \n" +
+	"\brevision\x18\x01 \x01(\x06B\x04\xb0\xb5\x18\x01R\brevision\x12\x12\n" +
 	"\x04read\x18\x02 \x01(\x04R\x04read\x12\x1e\n" +
 	"\aordinal\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\aordinal\x12\x1c\n" +
 	"\tdelivered\x18\x04 \x01(\x04R\tdelivered\x12\x10\n" +
@@ -1727,11 +1728,10 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05wrote\x18\a \x01(\x04B\x04\xb0\xb5\x18\x01R\x05wrote\x12\x1a\n" +
 	"\bdiscreet\x18\b \x01(\bR\bdiscreet:t\x9a\xb5\x18p\b@\x1aFto count what is unread and to tell the others, if the member wants to*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x85\x01\n" +
 	"\bMentions\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:_\x9a\xb5\x18[\bA\x1aEto count mentions, and to count them no more when the message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x86\x01\n" +
-	"\n" +
-	"SharingSet\x12\x10\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:_\x9a\xb5\x18[\bA\x1aEto count mentions, and to count them no more when the message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x8a\x01\n" +
+	"\x0eReceiptSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\rR\achanges:L\x9a\xb5\x18H\bB\x1a4to share how far they have read only if they want to*\bsettings0\x01@\x01X\x012\x96\x06\n" +
+	"\achanges\x18\x02 \x01(\rR\achanges:L\x9a\xb5\x18H\bB\x1a4to share how far they have read only if they want to*\bsettings0\x01@\x01X\x012\xa5\x06\n" +
 	"\bReceipts\x12\\\n" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +
@@ -1743,8 +1743,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tSharePage\x12\x19.kith.v1.SharePageRequest\x1a\x1a.kith.v1.SharePageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12B\n" +
 	"\x05Share\x12\x15.kith.v1.ShareRequest\x1a\x16.kith.v1.ShareResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Y\n" +
-	"\x06Glance\x12\x16.kith.v1.GlanceRequest\x1a\x17.kith.v1.GlanceResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12h\n" +
+	"\aSummary\x12\x1d.kith.v1.DialogSummaryRequest\x1a\x1e.kith.v1.DialogSummaryResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\x05State\x12\x15.kith.v1.StateRequest\x1a\x16.kith.v1.StateResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1775,8 +1775,8 @@ var file_actors_feature_receipts_receipts_proto_goTypes = []any{
 	(*SharePageResponse)(nil),     // 11: kith.v1.SharePageResponse
 	(*ShareRequest)(nil),          // 12: kith.v1.ShareRequest
 	(*ShareResponse)(nil),         // 13: kith.v1.ShareResponse
-	(*GlanceRequest)(nil),         // 14: kith.v1.GlanceRequest
-	(*GlanceResponse)(nil),        // 15: kith.v1.GlanceResponse
+	(*DialogSummaryRequest)(nil),  // 14: kith.v1.DialogSummaryRequest
+	(*DialogSummaryResponse)(nil), // 15: kith.v1.DialogSummaryResponse
 	(*StateRequest)(nil),          // 16: kith.v1.StateRequest
 	(*StateResponse)(nil),         // 17: kith.v1.StateResponse
 	(*DialogInfo)(nil),            // 18: kith.v1.DialogInfo
@@ -1784,9 +1784,9 @@ var file_actors_feature_receipts_receipts_proto_goTypes = []any{
 	(*ReadMoved)(nil),             // 20: kith.v1.ReadMoved
 	(*DeliveredMoved)(nil),        // 21: kith.v1.DeliveredMoved
 	(*SharingChanged)(nil),        // 22: kith.v1.SharingChanged
-	(*Marker)(nil),                // 23: kith.v1.Marker
+	(*ReadMarker)(nil),            // 23: kith.v1.ReadMarker
 	(*Mentions)(nil),              // 24: kith.v1.Mentions
-	(*SharingSet)(nil),            // 25: kith.v1.SharingSet
+	(*ReceiptSetting)(nil),        // 25: kith.v1.ReceiptSetting
 	(*Event)(nil),                 // 26: kith.v1.Event
 	(Conversation_Type)(0),        // 27: kith.v1.Conversation.Type
 	(Role)(0),                     // 28: kith.v1.Role
@@ -1800,7 +1800,7 @@ var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	27, // 3: kith.v1.DialogInfo.type:type_name -> kith.v1.Conversation.Type
 	28, // 4: kith.v1.DialogInfo.role:type_name -> kith.v1.Role
 	29, // 5: kith.v1.DialogInfo.permissions:type_name -> kith.v1.Permissions
-	30, // 6: kith.v1.DialogInfo.special:type_name -> kith.v1.MemberRights
+	30, // 6: kith.v1.DialogInfo.custom_rights:type_name -> kith.v1.MemberRights
 	26, // 7: kith.v1.DialogState.last:type_name -> kith.v1.Event
 	0,  // 8: kith.v1.Receipts.MarkRead:input_type -> kith.v1.MarkReadRequest
 	2,  // 9: kith.v1.Receipts.MarkDelivered:input_type -> kith.v1.MarkDeliveredRequest
@@ -1809,7 +1809,7 @@ var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	8,  // 12: kith.v1.Receipts.Sharing:input_type -> kith.v1.SharingRequest
 	10, // 13: kith.v1.Receipts.SharePage:input_type -> kith.v1.SharePageRequest
 	12, // 14: kith.v1.Receipts.Share:input_type -> kith.v1.ShareRequest
-	14, // 15: kith.v1.Receipts.Glance:input_type -> kith.v1.GlanceRequest
+	14, // 15: kith.v1.Receipts.Summary:input_type -> kith.v1.DialogSummaryRequest
 	16, // 16: kith.v1.Receipts.State:input_type -> kith.v1.StateRequest
 	1,  // 17: kith.v1.Receipts.MarkRead:output_type -> kith.v1.MarkReadResponse
 	3,  // 18: kith.v1.Receipts.MarkDelivered:output_type -> kith.v1.MarkDeliveredResponse
@@ -1818,7 +1818,7 @@ var file_actors_feature_receipts_receipts_proto_depIdxs = []int32{
 	9,  // 21: kith.v1.Receipts.Sharing:output_type -> kith.v1.SharingResponse
 	11, // 22: kith.v1.Receipts.SharePage:output_type -> kith.v1.SharePageResponse
 	13, // 23: kith.v1.Receipts.Share:output_type -> kith.v1.ShareResponse
-	15, // 24: kith.v1.Receipts.Glance:output_type -> kith.v1.GlanceResponse
+	15, // 24: kith.v1.Receipts.Summary:output_type -> kith.v1.DialogSummaryResponse
 	17, // 25: kith.v1.Receipts.State:output_type -> kith.v1.StateResponse
 	17, // [17:26] is the sub-list for method output_type
 	8,  // [8:17] is the sub-list for method input_type

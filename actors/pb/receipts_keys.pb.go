@@ -3,21 +3,21 @@
 
 package pb
 
-// MarkerKey is the key of a row of Marker.
-type MarkerKey struct {
+// ReadMarkerKey is the key of a row of ReadMarker.
+type ReadMarkerKey struct {
 	Member uint32
 }
 
 // Row says which rows have such keys.
-func (MarkerKey) Row() *Marker { return nil }
+func (ReadMarkerKey) Row() *ReadMarker { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k MarkerKey) AppendTo(b Key) Key {
+func (k ReadMarkerKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
 // TakeFrom splits off a leading key.
-func (MarkerKey) TakeFrom(b Key) (k MarkerKey, rest Key) {
+func (ReadMarkerKey) TakeFrom(b Key) (k ReadMarkerKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
 }

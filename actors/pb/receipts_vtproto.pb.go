@@ -273,11 +273,11 @@ func (m *ShareResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *GlanceRequest) CloneVT() *GlanceRequest {
+func (m *DialogSummaryRequest) CloneVT() *DialogSummaryRequest {
 	if m == nil {
-		return (*GlanceRequest)(nil)
+		return (*DialogSummaryRequest)(nil)
 	}
-	r := new(GlanceRequest)
+	r := new(DialogSummaryRequest)
 	r.ConversationId = m.ConversationId
 	r.Since = m.Since
 	r.Until = m.Until
@@ -289,15 +289,15 @@ func (m *GlanceRequest) CloneVT() *GlanceRequest {
 	return r
 }
 
-func (m *GlanceRequest) CloneMessageVT() proto.Message {
+func (m *DialogSummaryRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *GlanceResponse) CloneVT() *GlanceResponse {
+func (m *DialogSummaryResponse) CloneVT() *DialogSummaryResponse {
 	if m == nil {
-		return (*GlanceResponse)(nil)
+		return (*DialogSummaryResponse)(nil)
 	}
-	r := new(GlanceResponse)
+	r := new(DialogSummaryResponse)
 	r.Changed = m.Changed
 	r.At = m.At
 	r.Unread = m.Unread
@@ -309,7 +309,7 @@ func (m *GlanceResponse) CloneVT() *GlanceResponse {
 	return r
 }
 
-func (m *GlanceResponse) CloneMessageVT() proto.Message {
+func (m *DialogSummaryResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -383,8 +383,8 @@ func (m *DialogInfo) CloneVT() *DialogInfo {
 	r.ProtectedByMe = m.ProtectedByMe
 	r.Discreet = m.Discreet
 	r.PageOf = m.PageOf
-	r.Under = m.Under
-	r.Special = m.Special.CloneVT()
+	r.ParentId = m.ParentId
+	r.CustomRights = m.CustomRights.CloneVT()
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -473,12 +473,12 @@ func (m *SharingChanged) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Marker) CloneVT() *Marker {
+func (m *ReadMarker) CloneVT() *ReadMarker {
 	if m == nil {
-		return (*Marker)(nil)
+		return (*ReadMarker)(nil)
 	}
-	r := new(Marker)
-	r.Stamp = m.Stamp
+	r := new(ReadMarker)
+	r.Revision = m.Revision
 	r.Read = m.Read
 	r.Ordinal = m.Ordinal
 	r.Delivered = m.Delivered
@@ -492,7 +492,7 @@ func (m *Marker) CloneVT() *Marker {
 	return r
 }
 
-func (m *Marker) CloneMessageVT() proto.Message {
+func (m *ReadMarker) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -517,11 +517,11 @@ func (m *Mentions) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *SharingSet) CloneVT() *SharingSet {
+func (m *ReceiptSetting) CloneVT() *ReceiptSetting {
 	if m == nil {
-		return (*SharingSet)(nil)
+		return (*ReceiptSetting)(nil)
 	}
-	r := new(SharingSet)
+	r := new(ReceiptSetting)
 	r.Off = m.Off
 	r.Changes = m.Changes
 	if len(m.unknownFields) > 0 {
@@ -531,7 +531,7 @@ func (m *SharingSet) CloneVT() *SharingSet {
 	return r
 }
 
-func (m *SharingSet) CloneMessageVT() proto.Message {
+func (m *ReceiptSetting) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -1133,7 +1133,7 @@ func (m *ShareResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *GlanceRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogSummaryRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1146,12 +1146,12 @@ func (m *GlanceRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *GlanceRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogSummaryRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *GlanceRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogSummaryRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1191,7 +1191,7 @@ func (m *GlanceRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *GlanceResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *DialogSummaryResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1204,12 +1204,12 @@ func (m *GlanceResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *GlanceResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *DialogSummaryResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *GlanceResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *DialogSummaryResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1447,8 +1447,8 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.Special != nil {
-		size, err := m.Special.MarshalToSizedBufferVT(dAtA[:i])
+	if m.CustomRights != nil {
+		size, err := m.CustomRights.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
 			return 0, err
 		}
@@ -1457,8 +1457,8 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x6a
 	}
-	if m.Under != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Under))
+	if m.ParentId != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ParentId))
 		i--
 		dAtA[i] = 0x60
 	}
@@ -1765,7 +1765,7 @@ func (m *SharingChanged) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Marker) MarshalVT() (dAtA []byte, err error) {
+func (m *ReadMarker) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1778,12 +1778,12 @@ func (m *Marker) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Marker) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ReadMarker) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Marker) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ReadMarker) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -1835,9 +1835,9 @@ func (m *Marker) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x10
 	}
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		i -= 8
-		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Stamp))
+		binary.LittleEndian.PutUint64(dAtA[i:], uint64(m.Revision))
 		i--
 		dAtA[i] = 0x9
 	}
@@ -1897,7 +1897,7 @@ func (m *Mentions) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *SharingSet) MarshalVT() (dAtA []byte, err error) {
+func (m *ReceiptSetting) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1910,12 +1910,12 @@ func (m *SharingSet) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *SharingSet) MarshalToVT(dAtA []byte) (int, error) {
+func (m *ReceiptSetting) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *SharingSet) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *ReceiptSetting) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2158,7 +2158,7 @@ func (m *ShareResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *GlanceRequest) SizeVT() (n int) {
+func (m *DialogSummaryRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2180,7 +2180,7 @@ func (m *GlanceRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *GlanceResponse) SizeVT() (n int) {
+func (m *DialogSummaryResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -2309,11 +2309,11 @@ func (m *DialogInfo) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if m.Under != 0 {
-		n += 1 + protohelpers.SizeOfVarint(uint64(m.Under))
+	if m.ParentId != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ParentId))
 	}
-	if m.Special != nil {
-		l = m.Special.SizeVT()
+	if m.CustomRights != nil {
+		l = m.CustomRights.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
@@ -2402,13 +2402,13 @@ func (m *SharingChanged) SizeVT() (n int) {
 	return n
 }
 
-func (m *Marker) SizeVT() (n int) {
+func (m *ReadMarker) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
 	var l int
 	_ = l
-	if m.Stamp != 0 {
+	if m.Revision != 0 {
 		n += 9
 	}
 	if m.Read != 0 {
@@ -2450,7 +2450,7 @@ func (m *Mentions) SizeVT() (n int) {
 	return n
 }
 
-func (m *SharingSet) SizeVT() (n int) {
+func (m *ReceiptSetting) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3660,7 +3660,7 @@ func (m *ShareResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *GlanceRequest) UnmarshalVT(dAtA []byte) error {
+func (m *DialogSummaryRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3683,10 +3683,10 @@ func (m *GlanceRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: GlanceRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogSummaryRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: GlanceRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogSummaryRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -3788,7 +3788,7 @@ func (m *GlanceRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *GlanceResponse) UnmarshalVT(dAtA []byte) error {
+func (m *DialogSummaryResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3811,10 +3811,10 @@ func (m *GlanceResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: GlanceResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: DialogSummaryResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: GlanceResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: DialogSummaryResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
@@ -4642,9 +4642,9 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 			iNdEx = postIndex
 		case 12:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Under", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field ParentId", wireType)
 			}
-			m.Under = 0
+			m.ParentId = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -4654,14 +4654,14 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.Under |= uint64(b&0x7F) << shift
+				m.ParentId |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
 		case 13:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Special", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field CustomRights", wireType)
 			}
 			var msglen int
 			for shift := uint(0); ; shift += 7 {
@@ -4688,10 +4688,10 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			if m.Special == nil {
-				m.Special = &MemberRights{}
+			if m.CustomRights == nil {
+				m.CustomRights = &MemberRights{}
 			}
-			if err := m.Special.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+			if err := m.CustomRights.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex
@@ -5212,7 +5212,7 @@ func (m *SharingChanged) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Marker) UnmarshalVT(dAtA []byte) error {
+func (m *ReadMarker) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5235,21 +5235,21 @@ func (m *Marker) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Marker: wiretype end group for non-group")
+			return fmt.Errorf("proto: ReadMarker: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Marker: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ReadMarker: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:
 			if wireType != 1 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Stamp", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
 			}
-			m.Stamp = 0
+			m.Revision = 0
 			if (iNdEx + 8) > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Stamp = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
+			m.Revision = uint64(binary.LittleEndian.Uint64(dAtA[iNdEx:]))
 			iNdEx += 8
 		case 2:
 			if wireType != 0 {
@@ -5516,7 +5516,7 @@ func (m *Mentions) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *SharingSet) UnmarshalVT(dAtA []byte) error {
+func (m *ReceiptSetting) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -5539,10 +5539,10 @@ func (m *SharingSet) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: SharingSet: wiretype end group for non-group")
+			return fmt.Errorf("proto: ReceiptSetting: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: SharingSet: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: ReceiptSetting: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:

@@ -752,10 +752,10 @@ const file_actors_feature_reminders_reminders_proto_rawDesc = "" +
 	"\x10RemindersChanged:\v\x92\xb5\x18\a\b\xf0\x05\x10\x02\x18\x01\"U\n" +
 	"\vReminderDue\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf1\x05\x10\x02\x18\x01\"\xc4\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf1\x05\x10\x02\x18\x01\"\xc3\x01\n" +
 	"\bReminder\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x19\n" +
-	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x8c\x01\x9a\xb5\x18\x87\x01\b\xf8\x03\x1a=to remind them of a message at the time that they have chosen*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\rreminder_lifer\bfired_at2\xbd\x03\n" +
+	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x8b\x01\x9a\xb5\x18\x86\x01\b\xf8\x03\x1a=to remind them of a message at the time that they have chosen*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\freminder_ttlr\bfired_at2\xbd\x03\n" +
 	"\tReminders\x12J\n" +
 	"\x03Set\x12\x1b.kith.v1.SetReminderRequest\x1a\x1c.kith.v1.SetReminderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
 	"\x06Cancel\x12\x1e.kith.v1.CancelReminderRequest\x1a\x1f.kith.v1.CancelReminderResponse\"\n" +

@@ -22,69 +22,69 @@ const (
 )
 
 // When a room is busy or a connection is slow, low messages are refused or dropped first, and high ones last.
-type SayRequest_Priority int32
+type SendToRoomRequest_Priority int32
 
 const (
-	SayRequest_PRIORITY_UNSPECIFIED SayRequest_Priority = 0 // Normal.
-	SayRequest_LOW                  SayRequest_Priority = 1
-	SayRequest_HIGH                 SayRequest_Priority = 2 // Only for admins and server keys.
+	SendToRoomRequest_PRIORITY_UNSPECIFIED SendToRoomRequest_Priority = 0 // Normal.
+	SendToRoomRequest_LOW                  SendToRoomRequest_Priority = 1
+	SendToRoomRequest_HIGH                 SendToRoomRequest_Priority = 2 // Only for admins and server keys.
 )
 
-// Enum value maps for SayRequest_Priority.
+// Enum value maps for SendToRoomRequest_Priority.
 var (
-	SayRequest_Priority_name = map[int32]string{
+	SendToRoomRequest_Priority_name = map[int32]string{
 		0: "PRIORITY_UNSPECIFIED",
 		1: "LOW",
 		2: "HIGH",
 	}
-	SayRequest_Priority_value = map[string]int32{
+	SendToRoomRequest_Priority_value = map[string]int32{
 		"PRIORITY_UNSPECIFIED": 0,
 		"LOW":                  1,
 		"HIGH":                 2,
 	}
 )
 
-func (x SayRequest_Priority) Enum() *SayRequest_Priority {
-	p := new(SayRequest_Priority)
+func (x SendToRoomRequest_Priority) Enum() *SendToRoomRequest_Priority {
+	p := new(SendToRoomRequest_Priority)
 	*p = x
 	return p
 }
 
-func (x SayRequest_Priority) String() string {
+func (x SendToRoomRequest_Priority) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (SayRequest_Priority) Descriptor() protoreflect.EnumDescriptor {
+func (SendToRoomRequest_Priority) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_rooms_rooms_proto_enumTypes[0].Descriptor()
 }
 
-func (SayRequest_Priority) Type() protoreflect.EnumType {
+func (SendToRoomRequest_Priority) Type() protoreflect.EnumType {
 	return &file_actors_feature_rooms_rooms_proto_enumTypes[0]
 }
 
-func (x SayRequest_Priority) Number() protoreflect.EnumNumber {
+func (x SendToRoomRequest_Priority) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use SayRequest_Priority.Descriptor instead.
-func (SayRequest_Priority) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use SendToRoomRequest_Priority.Descriptor instead.
+func (SendToRoomRequest_Priority) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{11, 0}
 }
 
-type RoomStanding_Kind int32
+type RoomStatus_Kind int32
 
 const (
-	RoomStanding_KIND_UNSPECIFIED RoomStanding_Kind = 0
-	RoomStanding_BANNED           RoomStanding_Kind = 1
-	RoomStanding_MUTED            RoomStanding_Kind = 2
-	RoomStanding_ALLOWED          RoomStanding_Kind = 3 // They may speak while all are muted.
-	RoomStanding_ADMIN            RoomStanding_Kind = 4
-	RoomStanding_OWNER            RoomStanding_Kind = 5
+	RoomStatus_KIND_UNSPECIFIED RoomStatus_Kind = 0
+	RoomStatus_BANNED           RoomStatus_Kind = 1
+	RoomStatus_MUTED            RoomStatus_Kind = 2
+	RoomStatus_ALLOWED          RoomStatus_Kind = 3 // They may speak while all are muted.
+	RoomStatus_ADMIN            RoomStatus_Kind = 4
+	RoomStatus_OWNER            RoomStatus_Kind = 5
 )
 
-// Enum value maps for RoomStanding_Kind.
+// Enum value maps for RoomStatus_Kind.
 var (
-	RoomStanding_Kind_name = map[int32]string{
+	RoomStatus_Kind_name = map[int32]string{
 		0: "KIND_UNSPECIFIED",
 		1: "BANNED",
 		2: "MUTED",
@@ -92,7 +92,7 @@ var (
 		4: "ADMIN",
 		5: "OWNER",
 	}
-	RoomStanding_Kind_value = map[string]int32{
+	RoomStatus_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
 		"BANNED":           1,
 		"MUTED":            2,
@@ -102,30 +102,30 @@ var (
 	}
 )
 
-func (x RoomStanding_Kind) Enum() *RoomStanding_Kind {
-	p := new(RoomStanding_Kind)
+func (x RoomStatus_Kind) Enum() *RoomStatus_Kind {
+	p := new(RoomStatus_Kind)
 	*p = x
 	return p
 }
 
-func (x RoomStanding_Kind) String() string {
+func (x RoomStatus_Kind) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (RoomStanding_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (RoomStatus_Kind) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_rooms_rooms_proto_enumTypes[1].Descriptor()
 }
 
-func (RoomStanding_Kind) Type() protoreflect.EnumType {
+func (RoomStatus_Kind) Type() protoreflect.EnumType {
 	return &file_actors_feature_rooms_rooms_proto_enumTypes[1]
 }
 
-func (x RoomStanding_Kind) Number() protoreflect.EnumNumber {
+func (x RoomStatus_Kind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use RoomStanding_Kind.Descriptor instead.
-func (RoomStanding_Kind) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use RoomStatus_Kind.Descriptor instead.
+func (RoomStatus_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39, 0}
 }
 
@@ -366,10 +366,10 @@ func (x *GetRoomRequest) GetConversationId() uint64 {
 type GetRoomResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Room          *RoomInfo              `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
-	People        uint32                 `protobuf:"varint,2,opt,name=people,proto3" json:"people,omitempty"`                                    // How many are there now.
-	Standing      RoomStanding_Kind      `protobuf:"varint,3,opt,name=standing,proto3,enum=kith.v1.RoomStanding_Kind" json:"standing,omitempty"` // Of the caller.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                      // When the caller may speak again, in Unix milliseconds; 0: no time is set.
-	Offered       RoomStanding_Kind      `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"`   // The role that the caller can accept.
+	People        uint32                 `protobuf:"varint,2,opt,name=people,proto3" json:"people,omitempty"`                                // How many are there now.
+	Status        RoomStatus_Kind        `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.RoomStatus_Kind" json:"status,omitempty"`   // Of the caller.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                  // When the caller may speak again, in Unix milliseconds; 0: no time is set.
+	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // The role that the caller can accept.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -418,11 +418,11 @@ func (x *GetRoomResponse) GetPeople() uint32 {
 	return 0
 }
 
-func (x *GetRoomResponse) GetStanding() RoomStanding_Kind {
+func (x *GetRoomResponse) GetStatus() RoomStatus_Kind {
 	if x != nil {
-		return x.Standing
+		return x.Status
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
 func (x *GetRoomResponse) GetUntil() int64 {
@@ -432,11 +432,11 @@ func (x *GetRoomResponse) GetUntil() int64 {
 	return 0
 }
 
-func (x *GetRoomResponse) GetOffered() RoomStanding_Kind {
+func (x *GetRoomResponse) GetOffered() RoomStatus_Kind {
 	if x != nil {
 		return x.Offered
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
 // ChangeRoomRequest changes only the fields that are set.
@@ -752,29 +752,29 @@ func (x *OwnRoomsResponse) GetCursor() string {
 	return ""
 }
 
-type SayRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Content        *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	Priority       SayRequest_Priority    `protobuf:"varint,3,opt,name=priority,proto3,enum=kith.v1.SayRequest_Priority" json:"priority,omitempty"`
+type SendToRoomRequest struct {
+	state          protoimpl.MessageState     `protogen:"open.v1"`
+	ConversationId uint64                     `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Content        *Content                   `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Priority       SendToRoomRequest_Priority `protobuf:"varint,3,opt,name=priority,proto3,enum=kith.v1.SendToRoomRequest_Priority" json:"priority,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *SayRequest) Reset() {
-	*x = SayRequest{}
+func (x *SendToRoomRequest) Reset() {
+	*x = SendToRoomRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SayRequest) String() string {
+func (x *SendToRoomRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SayRequest) ProtoMessage() {}
+func (*SendToRoomRequest) ProtoMessage() {}
 
-func (x *SayRequest) ProtoReflect() protoreflect.Message {
+func (x *SendToRoomRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -786,52 +786,52 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
-func (*SayRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SendToRoomRequest.ProtoReflect.Descriptor instead.
+func (*SendToRoomRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *SayRequest) GetConversationId() uint64 {
+func (x *SendToRoomRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *SayRequest) GetContent() *Content {
+func (x *SendToRoomRequest) GetContent() *Content {
 	if x != nil {
 		return x.Content
 	}
 	return nil
 }
 
-func (x *SayRequest) GetPriority() SayRequest_Priority {
+func (x *SendToRoomRequest) GetPriority() SendToRoomRequest_Priority {
 	if x != nil {
 		return x.Priority
 	}
-	return SayRequest_PRIORITY_UNSPECIFIED
+	return SendToRoomRequest_PRIORITY_UNSPECIFIED
 }
 
-type SayResponse struct {
+type SendToRoomResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SayResponse) Reset() {
-	*x = SayResponse{}
+func (x *SendToRoomResponse) Reset() {
+	*x = SendToRoomResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SayResponse) String() string {
+func (x *SendToRoomResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SayResponse) ProtoMessage() {}
+func (*SendToRoomResponse) ProtoMessage() {}
 
-func (x *SayResponse) ProtoReflect() protoreflect.Message {
+func (x *SendToRoomResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -843,8 +843,8 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
-func (*SayResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SendToRoomResponse.ProtoReflect.Descriptor instead.
+func (*SendToRoomResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{12}
 }
 
@@ -910,7 +910,7 @@ func (x *RoomPeopleRequest) GetLimit() uint32 {
 
 type RoomPeopleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*RoomStanding        `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other standings than ADMIN and OWNER.
+	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other standings than ADMIN and OWNER.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`  // Of all who are there.
 	unknownFields protoimpl.UnknownFields
@@ -947,7 +947,7 @@ func (*RoomPeopleResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *RoomPeopleResponse) GetPeople() []*RoomStanding {
+func (x *RoomPeopleResponse) GetPeople() []*RoomStatus {
 	if x != nil {
 		return x.People
 	}
@@ -968,31 +968,31 @@ func (x *RoomPeopleResponse) GetCount() uint32 {
 	return 0
 }
 
-type SetRoomStandingRequest struct {
+type SetRoomStatusRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Kind           RoomStanding_Kind      `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.RoomStanding_Kind" json:"kind,omitempty"` // KIND_UNSPECIFIED: they are like everybody else.
-	Seconds        uint32                 `protobuf:"varint,5,opt,name=seconds,proto3" json:"seconds,omitempty"`                          // Only with MUTED: for how long, up to 366 days; 0: until it is lifted.
+	Kind           RoomStatus_Kind        `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"` // KIND_UNSPECIFIED: they are like everybody else.
+	Seconds        uint32                 `protobuf:"varint,5,opt,name=seconds,proto3" json:"seconds,omitempty"`                        // Only with MUTED: for how long, up to 366 days; 0: until it is lifted.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *SetRoomStandingRequest) Reset() {
-	*x = SetRoomStandingRequest{}
+func (x *SetRoomStatusRequest) Reset() {
+	*x = SetRoomStatusRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetRoomStandingRequest) String() string {
+func (x *SetRoomStatusRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetRoomStandingRequest) ProtoMessage() {}
+func (*SetRoomStatusRequest) ProtoMessage() {}
 
-func (x *SetRoomStandingRequest) ProtoReflect() protoreflect.Message {
+func (x *SetRoomStatusRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1004,66 +1004,66 @@ func (x *SetRoomStandingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetRoomStandingRequest.ProtoReflect.Descriptor instead.
-func (*SetRoomStandingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetRoomStatusRequest.ProtoReflect.Descriptor instead.
+func (*SetRoomStatusRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *SetRoomStandingRequest) GetConversationId() uint64 {
+func (x *SetRoomStatusRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *SetRoomStandingRequest) GetRequestId() string {
+func (x *SetRoomStatusRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *SetRoomStandingRequest) GetUserId() string {
+func (x *SetRoomStatusRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *SetRoomStandingRequest) GetKind() RoomStanding_Kind {
+func (x *SetRoomStatusRequest) GetKind() RoomStatus_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
-func (x *SetRoomStandingRequest) GetSeconds() uint32 {
+func (x *SetRoomStatusRequest) GetSeconds() uint32 {
 	if x != nil {
 		return x.Seconds
 	}
 	return 0
 }
 
-type SetRoomStandingResponse struct {
+type SetRoomStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SetRoomStandingResponse) Reset() {
-	*x = SetRoomStandingResponse{}
+func (x *SetRoomStatusResponse) Reset() {
+	*x = SetRoomStatusResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SetRoomStandingResponse) String() string {
+func (x *SetRoomStatusResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SetRoomStandingResponse) ProtoMessage() {}
+func (*SetRoomStatusResponse) ProtoMessage() {}
 
-func (x *SetRoomStandingResponse) ProtoReflect() protoreflect.Message {
+func (x *SetRoomStatusResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1075,8 +1075,8 @@ func (x *SetRoomStandingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SetRoomStandingResponse.ProtoReflect.Descriptor instead.
-func (*SetRoomStandingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SetRoomStatusResponse.ProtoReflect.Descriptor instead.
+func (*SetRoomStatusResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{16}
 }
 
@@ -1084,7 +1084,7 @@ type AnswerRoomOfferRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Accept         RoomStanding_Kind      `protobuf:"varint,3,opt,name=accept,proto3,enum=kith.v1.RoomStanding_Kind" json:"accept,omitempty"` // The role that was offered; KIND_UNSPECIFIED: they decline.
+	Accept         RoomStatus_Kind        `protobuf:"varint,3,opt,name=accept,proto3,enum=kith.v1.RoomStatus_Kind" json:"accept,omitempty"` // The role that was offered; KIND_UNSPECIFIED: they decline.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1133,11 +1133,11 @@ func (x *AnswerRoomOfferRequest) GetRequestId() string {
 	return ""
 }
 
-func (x *AnswerRoomOfferRequest) GetAccept() RoomStanding_Kind {
+func (x *AnswerRoomOfferRequest) GetAccept() RoomStatus_Kind {
 	if x != nil {
 		return x.Accept
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
 type AnswerRoomOfferResponse struct {
@@ -1176,7 +1176,7 @@ func (*AnswerRoomOfferResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{18}
 }
 
-type RoomStandingsRequest struct {
+type RoomStatusesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
@@ -1185,20 +1185,20 @@ type RoomStandingsRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *RoomStandingsRequest) Reset() {
-	*x = RoomStandingsRequest{}
+func (x *RoomStatusesRequest) Reset() {
+	*x = RoomStatusesRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomStandingsRequest) String() string {
+func (x *RoomStatusesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomStandingsRequest) ProtoMessage() {}
+func (*RoomStatusesRequest) ProtoMessage() {}
 
-func (x *RoomStandingsRequest) ProtoReflect() protoreflect.Message {
+func (x *RoomStatusesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1210,54 +1210,54 @@ func (x *RoomStandingsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomStandingsRequest.ProtoReflect.Descriptor instead.
-func (*RoomStandingsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomStatusesRequest.ProtoReflect.Descriptor instead.
+func (*RoomStatusesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *RoomStandingsRequest) GetConversationId() uint64 {
+func (x *RoomStatusesRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *RoomStandingsRequest) GetCursor() string {
+func (x *RoomStatusesRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *RoomStandingsRequest) GetLimit() uint32 {
+func (x *RoomStatusesRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-type RoomStandingsResponse struct {
+type RoomStatusesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*RoomStanding        `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
+	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomStandingsResponse) Reset() {
-	*x = RoomStandingsResponse{}
+func (x *RoomStatusesResponse) Reset() {
+	*x = RoomStatusesResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomStandingsResponse) String() string {
+func (x *RoomStatusesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomStandingsResponse) ProtoMessage() {}
+func (*RoomStatusesResponse) ProtoMessage() {}
 
-func (x *RoomStandingsResponse) ProtoReflect() protoreflect.Message {
+func (x *RoomStatusesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1269,19 +1269,19 @@ func (x *RoomStandingsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomStandingsResponse.ProtoReflect.Descriptor instead.
-func (*RoomStandingsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomStatusesResponse.ProtoReflect.Descriptor instead.
+func (*RoomStatusesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *RoomStandingsResponse) GetPeople() []*RoomStanding {
+func (x *RoomStatusesResponse) GetPeople() []*RoomStatus {
 	if x != nil {
 		return x.People
 	}
 	return nil
 }
 
-func (x *RoomStandingsResponse) GetCursor() string {
+func (x *RoomStatusesResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -1496,7 +1496,7 @@ func (x *RoomAttributesResponse) GetCursor() string {
 	return ""
 }
 
-type RoomVisitorRequest struct {
+type MayEnterRoomRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	OwnerId       string                 `protobuf:"bytes,2,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
@@ -1504,20 +1504,20 @@ type RoomVisitorRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomVisitorRequest) Reset() {
-	*x = RoomVisitorRequest{}
+func (x *MayEnterRoomRequest) Reset() {
+	*x = MayEnterRoomRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomVisitorRequest) String() string {
+func (x *MayEnterRoomRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomVisitorRequest) ProtoMessage() {}
+func (*MayEnterRoomRequest) ProtoMessage() {}
 
-func (x *RoomVisitorRequest) ProtoReflect() protoreflect.Message {
+func (x *MayEnterRoomRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1529,26 +1529,26 @@ func (x *RoomVisitorRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomVisitorRequest.ProtoReflect.Descriptor instead.
-func (*RoomVisitorRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayEnterRoomRequest.ProtoReflect.Descriptor instead.
+func (*MayEnterRoomRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *RoomVisitorRequest) GetUserId() string {
+func (x *MayEnterRoomRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *RoomVisitorRequest) GetOwnerId() string {
+func (x *MayEnterRoomRequest) GetOwnerId() string {
 	if x != nil {
 		return x.OwnerId
 	}
 	return ""
 }
 
-type RoomVisitorResponse struct {
+type MayEnterRoomResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TooYoung      bool                   `protobuf:"varint,1,opt,name=too_young,json=tooYoung,proto3" json:"too_young,omitempty"`
 	Blocked       []uint64               `protobuf:"varint,2,rep,packed,name=blocked,proto3" json:"blocked,omitempty"` // User numbers, sorted.
@@ -1557,20 +1557,20 @@ type RoomVisitorResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomVisitorResponse) Reset() {
-	*x = RoomVisitorResponse{}
+func (x *MayEnterRoomResponse) Reset() {
+	*x = MayEnterRoomResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomVisitorResponse) String() string {
+func (x *MayEnterRoomResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomVisitorResponse) ProtoMessage() {}
+func (*MayEnterRoomResponse) ProtoMessage() {}
 
-func (x *RoomVisitorResponse) ProtoReflect() protoreflect.Message {
+func (x *MayEnterRoomResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1582,33 +1582,33 @@ func (x *RoomVisitorResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomVisitorResponse.ProtoReflect.Descriptor instead.
-func (*RoomVisitorResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayEnterRoomResponse.ProtoReflect.Descriptor instead.
+func (*MayEnterRoomResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{26}
 }
 
-func (x *RoomVisitorResponse) GetTooYoung() bool {
+func (x *MayEnterRoomResponse) GetTooYoung() bool {
 	if x != nil {
 		return x.TooYoung
 	}
 	return false
 }
 
-func (x *RoomVisitorResponse) GetBlocked() []uint64 {
+func (x *MayEnterRoomResponse) GetBlocked() []uint64 {
 	if x != nil {
 		return x.Blocked
 	}
 	return nil
 }
 
-func (x *RoomVisitorResponse) GetMinor() bool {
+func (x *MayEnterRoomResponse) GetMinor() bool {
 	if x != nil {
 		return x.Minor
 	}
 	return false
 }
 
-type ShowsInRoomRequest struct {
+type IsInRoomRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1616,20 +1616,20 @@ type ShowsInRoomRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ShowsInRoomRequest) Reset() {
-	*x = ShowsInRoomRequest{}
+func (x *IsInRoomRequest) Reset() {
+	*x = IsInRoomRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShowsInRoomRequest) String() string {
+func (x *IsInRoomRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShowsInRoomRequest) ProtoMessage() {}
+func (*IsInRoomRequest) ProtoMessage() {}
 
-func (x *ShowsInRoomRequest) ProtoReflect() protoreflect.Message {
+func (x *IsInRoomRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1641,46 +1641,46 @@ func (x *ShowsInRoomRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShowsInRoomRequest.ProtoReflect.Descriptor instead.
-func (*ShowsInRoomRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsInRoomRequest.ProtoReflect.Descriptor instead.
+func (*IsInRoomRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *ShowsInRoomRequest) GetUserId() string {
+func (x *IsInRoomRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *ShowsInRoomRequest) GetConversationId() uint64 {
+func (x *IsInRoomRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-type ShowsInRoomResponse struct {
+type IsInRoomResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShowsInRoomResponse) Reset() {
-	*x = ShowsInRoomResponse{}
+func (x *IsInRoomResponse) Reset() {
+	*x = IsInRoomResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShowsInRoomResponse) String() string {
+func (x *IsInRoomResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShowsInRoomResponse) ProtoMessage() {}
+func (*IsInRoomResponse) ProtoMessage() {}
 
-func (x *ShowsInRoomResponse) ProtoReflect() protoreflect.Message {
+func (x *IsInRoomResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1692,19 +1692,19 @@ func (x *ShowsInRoomResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShowsInRoomResponse.ProtoReflect.Descriptor instead.
-func (*ShowsInRoomResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use IsInRoomResponse.ProtoReflect.Descriptor instead.
+func (*IsInRoomResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *ShowsInRoomResponse) GetYes() bool {
+func (x *IsInRoomResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type PartInRoomRequest struct {
+type ApplyRoomBlockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"` // Empty: they have turned out to be a minor, so all in their room check whether they may stay.
@@ -1712,20 +1712,20 @@ type PartInRoomRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartInRoomRequest) Reset() {
-	*x = PartInRoomRequest{}
+func (x *ApplyRoomBlockRequest) Reset() {
+	*x = ApplyRoomBlockRequest{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartInRoomRequest) String() string {
+func (x *ApplyRoomBlockRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartInRoomRequest) ProtoMessage() {}
+func (*ApplyRoomBlockRequest) ProtoMessage() {}
 
-func (x *PartInRoomRequest) ProtoReflect() protoreflect.Message {
+func (x *ApplyRoomBlockRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1737,45 +1737,45 @@ func (x *PartInRoomRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartInRoomRequest.ProtoReflect.Descriptor instead.
-func (*PartInRoomRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyRoomBlockRequest.ProtoReflect.Descriptor instead.
+func (*ApplyRoomBlockRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *PartInRoomRequest) GetUserId() string {
+func (x *ApplyRoomBlockRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *PartInRoomRequest) GetBlocked() string {
+func (x *ApplyRoomBlockRequest) GetBlocked() string {
 	if x != nil {
 		return x.Blocked
 	}
 	return ""
 }
 
-type PartInRoomResponse struct {
+type ApplyRoomBlockResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartInRoomResponse) Reset() {
-	*x = PartInRoomResponse{}
+func (x *ApplyRoomBlockResponse) Reset() {
+	*x = ApplyRoomBlockResponse{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartInRoomResponse) String() string {
+func (x *ApplyRoomBlockResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartInRoomResponse) ProtoMessage() {}
+func (*ApplyRoomBlockResponse) ProtoMessage() {}
 
-func (x *PartInRoomResponse) ProtoReflect() protoreflect.Message {
+func (x *ApplyRoomBlockResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1787,8 +1787,8 @@ func (x *PartInRoomResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartInRoomResponse.ProtoReflect.Descriptor instead.
-func (*PartInRoomResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyRoomBlockResponse.ProtoReflect.Descriptor instead.
+func (*ApplyRoomBlockResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{30}
 }
 
@@ -1896,31 +1896,31 @@ func (*NoteRoomResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{32}
 }
 
-// RoomSaid is a message in a room. Nobody can get it later.
-type RoomSaid struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: the tenant's server.
-	Content       *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	Priority      SayRequest_Priority    `protobuf:"varint,3,opt,name=priority,proto3,enum=kith.v1.SayRequest_Priority" json:"priority,omitempty"`
-	Role          Role                   `protobuf:"varint,4,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the speaker, if they are an admin or the owner.
+// RoomMessage is a message in a room. Nobody can get it later.
+type RoomMessage struct {
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	UserId        string                     `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: the tenant's server.
+	Content       *Content                   `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Priority      SendToRoomRequest_Priority `protobuf:"varint,3,opt,name=priority,proto3,enum=kith.v1.SendToRoomRequest_Priority" json:"priority,omitempty"`
+	Role          Role                       `protobuf:"varint,4,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the speaker, if they are an admin or the owner.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomSaid) Reset() {
-	*x = RoomSaid{}
+func (x *RoomMessage) Reset() {
+	*x = RoomMessage{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomSaid) String() string {
+func (x *RoomMessage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomSaid) ProtoMessage() {}
+func (*RoomMessage) ProtoMessage() {}
 
-func (x *RoomSaid) ProtoReflect() protoreflect.Message {
+func (x *RoomMessage) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1932,63 +1932,63 @@ func (x *RoomSaid) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomSaid.ProtoReflect.Descriptor instead.
-func (*RoomSaid) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomMessage.ProtoReflect.Descriptor instead.
+func (*RoomMessage) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{33}
 }
 
-func (x *RoomSaid) GetUserId() string {
+func (x *RoomMessage) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *RoomSaid) GetContent() *Content {
+func (x *RoomMessage) GetContent() *Content {
 	if x != nil {
 		return x.Content
 	}
 	return nil
 }
 
-func (x *RoomSaid) GetPriority() SayRequest_Priority {
+func (x *RoomMessage) GetPriority() SendToRoomRequest_Priority {
 	if x != nil {
 		return x.Priority
 	}
-	return SayRequest_PRIORITY_UNSPECIFIED
+	return SendToRoomRequest_PRIORITY_UNSPECIFIED
 }
 
-func (x *RoomSaid) GetRole() Role {
+func (x *RoomMessage) GetRole() Role {
 	if x != nil {
 		return x.Role
 	}
 	return Role_ROLE_UNSPECIFIED
 }
 
-// RoomCrowd says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People.
-type RoomCrowd struct {
+// RoomOccupancy says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People.
+type RoomOccupancy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        uint32                 `protobuf:"varint,1,opt,name=people,proto3" json:"people,omitempty"` // How many are there now.
-	Came          uint32                 `protobuf:"varint,2,opt,name=came,proto3" json:"came,omitempty"`     // Since the last RoomCrowd.
+	Came          uint32                 `protobuf:"varint,2,opt,name=came,proto3" json:"came,omitempty"`     // Since the last RoomOccupancy.
 	Went          uint32                 `protobuf:"varint,3,opt,name=went,proto3" json:"went,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomCrowd) Reset() {
-	*x = RoomCrowd{}
+func (x *RoomOccupancy) Reset() {
+	*x = RoomOccupancy{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomCrowd) String() string {
+func (x *RoomOccupancy) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomCrowd) ProtoMessage() {}
+func (*RoomOccupancy) ProtoMessage() {}
 
-func (x *RoomCrowd) ProtoReflect() protoreflect.Message {
+func (x *RoomOccupancy) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2000,26 +2000,26 @@ func (x *RoomCrowd) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomCrowd.ProtoReflect.Descriptor instead.
-func (*RoomCrowd) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomOccupancy.ProtoReflect.Descriptor instead.
+func (*RoomOccupancy) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *RoomCrowd) GetPeople() uint32 {
+func (x *RoomOccupancy) GetPeople() uint32 {
 	if x != nil {
 		return x.People
 	}
 	return 0
 }
 
-func (x *RoomCrowd) GetCame() uint32 {
+func (x *RoomOccupancy) GetCame() uint32 {
 	if x != nil {
 		return x.Came
 	}
 	return 0
 }
 
-func (x *RoomCrowd) GetWent() uint32 {
+func (x *RoomOccupancy) GetWent() uint32 {
 	if x != nil {
 		return x.Went
 	}
@@ -2124,30 +2124,30 @@ func (x *RoomAttributeSet) GetValue() string {
 	return ""
 }
 
-// RoomStandingChanged tells somebody who is in a room their new standing.
-type RoomStandingChanged struct {
+// RoomStatusChanged tells somebody who is in a room their new standing.
+type RoomStatusChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          RoomStanding_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.RoomStanding_Kind" json:"kind,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // As in RoomStanding.
-	Offered       RoomStanding_Kind      `protobuf:"varint,3,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"`
+	Kind          RoomStatus_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // As in RoomStatus.
+	Offered       RoomStatus_Kind        `protobuf:"varint,3,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomStandingChanged) Reset() {
-	*x = RoomStandingChanged{}
+func (x *RoomStatusChanged) Reset() {
+	*x = RoomStatusChanged{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomStandingChanged) String() string {
+func (x *RoomStatusChanged) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomStandingChanged) ProtoMessage() {}
+func (*RoomStatusChanged) ProtoMessage() {}
 
-func (x *RoomStandingChanged) ProtoReflect() protoreflect.Message {
+func (x *RoomStatusChanged) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2159,30 +2159,30 @@ func (x *RoomStandingChanged) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomStandingChanged.ProtoReflect.Descriptor instead.
-func (*RoomStandingChanged) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomStatusChanged.ProtoReflect.Descriptor instead.
+func (*RoomStatusChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{37}
 }
 
-func (x *RoomStandingChanged) GetKind() RoomStanding_Kind {
+func (x *RoomStatusChanged) GetKind() RoomStatus_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
-func (x *RoomStandingChanged) GetUntil() int64 {
+func (x *RoomStatusChanged) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *RoomStandingChanged) GetOffered() RoomStanding_Kind {
+func (x *RoomStatusChanged) GetOffered() RoomStatus_Kind {
 	if x != nil {
 		return x.Offered
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
 // A Room has what a room needs besides its Conversation. A room that was dissolved has none.
@@ -2238,32 +2238,32 @@ func (x *Room) GetSeats() uint32 {
 	return 0
 }
 
-// A RoomStanding sets somebody apart in a room, whether they are there or not. A person has at most one.
-type RoomStanding struct {
+// A RoomStatus sets somebody apart in a room, whether they are there or not. A person has at most one.
+type RoomStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Kind          RoomStanding_Kind      `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.RoomStanding_Kind" json:"kind,omitempty"`
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                    // Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted.
-	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`                                    // Unix milliseconds.
-	Offered       RoomStanding_Kind      `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStanding_Kind" json:"offered,omitempty"` // ADMIN or OWNER: they were asked to be that, and have not answered.
+	Kind          RoomStatus_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"`
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                  // Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted.
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`                                  // Unix milliseconds.
+	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // ADMIN or OWNER: they were asked to be that, and have not answered.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomStanding) Reset() {
-	*x = RoomStanding{}
+func (x *RoomStatus) Reset() {
+	*x = RoomStatus{}
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomStanding) String() string {
+func (x *RoomStatus) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomStanding) ProtoMessage() {}
+func (*RoomStatus) ProtoMessage() {}
 
-func (x *RoomStanding) ProtoReflect() protoreflect.Message {
+func (x *RoomStatus) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_rooms_rooms_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2275,44 +2275,44 @@ func (x *RoomStanding) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomStanding.ProtoReflect.Descriptor instead.
-func (*RoomStanding) Descriptor() ([]byte, []int) {
+// Deprecated: Use RoomStatus.ProtoReflect.Descriptor instead.
+func (*RoomStatus) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39}
 }
 
-func (x *RoomStanding) GetUserId() string {
+func (x *RoomStatus) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *RoomStanding) GetKind() RoomStanding_Kind {
+func (x *RoomStatus) GetKind() RoomStatus_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
-func (x *RoomStanding) GetUntil() int64 {
+func (x *RoomStatus) GetUntil() int64 {
 	if x != nil {
 		return x.Until
 	}
 	return 0
 }
 
-func (x *RoomStanding) GetSince() int64 {
+func (x *RoomStatus) GetSince() int64 {
 	if x != nil {
 		return x.Since
 	}
 	return 0
 }
 
-func (x *RoomStanding) GetOffered() RoomStanding_Kind {
+func (x *RoomStatus) GetOffered() RoomStatus_Kind {
 	if x != nil {
 		return x.Offered
 	}
-	return RoomStanding_KIND_UNSPECIFIED
+	return RoomStatus_KIND_UNSPECIFIED
 }
 
 // A RoomAttribute is a value that an app keeps with a room.
@@ -2433,13 +2433,13 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x12CreateRoomResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +
 	"\x0eGetRoomRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xd4\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\xcc\x01\n" +
 	"\x0fGetRoomResponse\x12%\n" +
 	"\x04room\x18\x01 \x01(\v2\x11.kith.v1.RoomInfoR\x04room\x12\x16\n" +
-	"\x06people\x18\x02 \x01(\rR\x06people\x126\n" +
-	"\bstanding\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\bstanding\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\x124\n" +
-	"\aoffered\x18\x05 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered\"\x8c\x02\n" +
+	"\x06people\x18\x02 \x01(\rR\x06people\x120\n" +
+	"\x06status\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x06status\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x122\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\"\x8c\x02\n" +
 	"\x11ChangeRoomRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2464,45 +2464,44 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"Z\n" +
 	"\x10OwnRoomsResponse\x12.\n" +
 	"\x05rooms\x18\x01 \x03(\v2\x18.kith.v1.GetRoomResponseR\x05rooms\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xd4\x01\n" +
-	"\n" +
-	"SayRequest\x12'\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xe2\x01\n" +
+	"\x11SendToRoomRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
-	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x128\n" +
-	"\bpriority\x18\x03 \x01(\x0e2\x1c.kith.v1.SayRequest.PriorityR\bpriority\"7\n" +
+	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12?\n" +
+	"\bpriority\x18\x03 \x01(\x0e2#.kith.v1.SendToRoomRequest.PriorityR\bpriority\"7\n" +
 	"\bPriority\x12\x18\n" +
 	"\x14PRIORITY_UNSPECIFIED\x10\x00\x12\a\n" +
 	"\x03LOW\x10\x01\x12\b\n" +
-	"\x04HIGH\x10\x02\"\r\n" +
-	"\vSayResponse\"j\n" +
+	"\x04HIGH\x10\x02\"\x14\n" +
+	"\x12SendToRoomResponse\"j\n" +
 	"\x11RoomPeopleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"q\n" +
-	"\x12RoomPeopleResponse\x12-\n" +
-	"\x06people\x18\x01 \x03(\v2\x15.kith.v1.RoomStandingR\x06people\x12\x16\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"o\n" +
+	"\x12RoomPeopleResponse\x12+\n" +
+	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.RoomStatusR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\rR\x05count\"\xc3\x01\n" +
-	"\x16SetRoomStandingRequest\x12'\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\xbf\x01\n" +
+	"\x14SetRoomStatusRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\x12.\n" +
-	"\x04kind\x18\x04 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x18\n" +
-	"\aseconds\x18\x05 \x01(\rR\aseconds\"\x19\n" +
-	"\x17SetRoomStandingResponse\"\x94\x01\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12,\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x04kind\x12\x18\n" +
+	"\aseconds\x18\x05 \x01(\rR\aseconds\"\x17\n" +
+	"\x15SetRoomStatusResponse\"\x92\x01\n" +
 	"\x16AnswerRoomOfferRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x122\n" +
-	"\x06accept\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x06accept\"\x19\n" +
-	"\x17AnswerRoomOfferResponse\"m\n" +
-	"\x14RoomStandingsRequest\x12'\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
+	"\x06accept\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x06accept\"\x19\n" +
+	"\x17AnswerRoomOfferResponse\"l\n" +
+	"\x13RoomStatusesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"^\n" +
-	"\x15RoomStandingsResponse\x12-\n" +
-	"\x06people\x18\x01 \x03(\v2\x15.kith.v1.RoomStandingR\x06people\x12\x16\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"[\n" +
+	"\x14RoomStatusesResponse\x12+\n" +
+	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.RoomStatusR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x89\x01\n" +
 	"\x17SetRoomAttributeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -2518,35 +2517,35 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2\x16.kith.v1.RoomAttributeR\n" +
 	"attributes\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"H\n" +
-	"\x12RoomVisitorRequest\x12\x17\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"I\n" +
+	"\x13MayEnterRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
-	"\bowner_id\x18\x02 \x01(\tR\aownerId\"b\n" +
-	"\x13RoomVisitorResponse\x12\x1b\n" +
+	"\bowner_id\x18\x02 \x01(\tR\aownerId\"c\n" +
+	"\x14MayEnterRoomResponse\x12\x1b\n" +
 	"\ttoo_young\x18\x01 \x01(\bR\btooYoung\x12\x18\n" +
 	"\ablocked\x18\x02 \x03(\x04R\ablocked\x12\x14\n" +
-	"\x05minor\x18\x03 \x01(\bR\x05minor\"V\n" +
-	"\x12ShowsInRoomRequest\x12\x17\n" +
+	"\x05minor\x18\x03 \x01(\bR\x05minor\"S\n" +
+	"\x0fIsInRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"'\n" +
-	"\x13ShowsInRoomResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"F\n" +
-	"\x11PartInRoomRequest\x12\x17\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"$\n" +
+	"\x10IsInRoomResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"J\n" +
+	"\x15ApplyRoomBlockRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\ablocked\x18\x02 \x01(\tR\ablocked\"\x14\n" +
-	"\x12PartInRoomResponse\"\x8e\x01\n" +
+	"\ablocked\x18\x02 \x01(\tR\ablocked\"\x18\n" +
+	"\x16ApplyRoomBlockResponse\"\x8e\x01\n" +
 	"\x0fNoteRoomRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12!\n" +
 	"\x04role\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12\x16\n" +
 	"\x06beside\x18\x04 \x03(\tR\x06beside\"\x12\n" +
-	"\x10NoteRoomResponse\"\xb9\x01\n" +
-	"\bRoomSaid\x12\x17\n" +
+	"\x10NoteRoomResponse\"\xc3\x01\n" +
+	"\vRoomMessage\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12*\n" +
-	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x128\n" +
-	"\bpriority\x18\x03 \x01(\x0e2\x1c.kith.v1.SayRequest.PriorityR\bpriority\x12!\n" +
-	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role:\v\x92\xb5\x18\a\b\x90\x05\x10\x03\x18\x01\"X\n" +
-	"\tRoomCrowd\x12\x16\n" +
+	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12?\n" +
+	"\bpriority\x18\x03 \x01(\x0e2#.kith.v1.SendToRoomRequest.PriorityR\bpriority\x12!\n" +
+	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role:\v\x92\xb5\x18\a\b\x90\x05\x10\x03\x18\x01\"\\\n" +
+	"\rRoomOccupancy\x12\x16\n" +
 	"\x06people\x18\x01 \x01(\rR\x06people\x12\x12\n" +
 	"\x04came\x18\x02 \x01(\rR\x04came\x12\x12\n" +
 	"\x04went\x18\x03 \x01(\rR\x04went:\v\x92\xb5\x18\a\b\x91\x05\x10\x03\x18\x01\"A\n" +
@@ -2554,20 +2553,21 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x04room\x18\x01 \x01(\v2\x11.kith.v1.RoomInfoR\x04room:\v\x92\xb5\x18\a\b\x92\x05\x10\x03\x18\x01\"G\n" +
 	"\x10RoomAttributeSet\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\v\x92\xb5\x18\a\b\x93\x05\x10\x03\x18\x01\"\x9e\x01\n" +
-	"\x13RoomStandingChanged\x12.\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\x124\n" +
-	"\aoffered\x18\x03 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered:\v\x92\xb5\x18\a\b\x94\x05\x10\x03\x18\x01\"p\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\v\x92\xb5\x18\a\b\x93\x05\x10\x03\x18\x01\"\x98\x01\n" +
+	"\x11RoomStatusChanged\x12,\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x04kind\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x122\n" +
+	"\aoffered\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered:\v\x92\xb5\x18\a\b\x94\x05\x10\x03\x18\x01\"p\n" +
 	"\x04Room\x12\x19\n" +
 	"\bowner_id\x18\x01 \x01(\tR\aownerId\x12\x14\n" +
-	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto decide who may enter a room0\x01@\x01X\x01j\bowner_id\"\xdc\x02\n" +
-	"\fRoomStanding\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12.\n" +
-	"\x04kind\x18\x02 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\x04kind\x12\x14\n" +
+	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto decide who may enter a room0\x01@\x01X\x01j\bowner_id\"\xd6\x02\n" +
+	"\n" +
+	"RoomStatus\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12,\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x04kind\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since\x124\n" +
-	"\aoffered\x18\x05 \x01(\x0e2\x1a.kith.v1.RoomStanding.KindR\aoffered\"V\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\x122\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\"V\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2580,25 +2580,26 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:?\x9a\xb5\x18;\b\x92\x03\x1a(to keep what an app needs to show a room0\x03@\x01J\x01\bR\x03keyX\x01\"k\n" +
 	"\aOwnRoom\x12!\n" +
-	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:=\x9a\xb5\x189\b\x93\x03\x1a$to list the rooms that a person runs*\x05rooms0\x01@\x01J\x01\x04X\x012\xf4\v\n" +
+	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:=\x9a\xb5\x189\b\x93\x03\x1a$to list the rooms that a person runs*\x05rooms0\x01@\x01J\x01\x04X\x012\x8e\f\n" +
 	"\x05Rooms\x12M\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateRoomRequest\x1a\x1b.kith.v1.CreateRoomResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12X\n" +
 	"\x03Get\x12\x17.kith.v1.GetRoomRequest\x1a\x18.kith.v1.GetRoomResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
 	"\x06Change\x12\x1a.kith.v1.ChangeRoomRequest\x1a\x1b.kith.v1.ChangeRoomResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12f\n" +
 	"\bDissolve\x12\x1c.kith.v1.DissolveRoomRequest\x1a\x1d.kith.v1.DissolveRoomResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12G\n" +
-	"\x03Own\x12\x18.kith.v1.OwnRoomsRequest\x1a\x19.kith.v1.OwnRoomsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12R\n" +
-	"\x03Say\x12\x13.kith.v1.SayRequest\x1a\x14.kith.v1.SayResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x04\x88\x01\x01\x12a\n" +
-	"\x06People\x12\x1a.kith.v1.RoomPeopleRequest\x1a\x1b.kith.v1.RoomPeopleResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12o\n" +
-	"\vSetStanding\x12\x1f.kith.v1.SetRoomStandingRequest\x1a .kith.v1.SetRoomStandingResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12h\n" +
-	"\x06Answer\x12\x1f.kith.v1.AnswerRoomOfferRequest\x1a .kith.v1.AnswerRoomOfferResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12j\n" +
-	"\tStandings\x12\x1d.kith.v1.RoomStandingsRequest\x1a\x1e.kith.v1.RoomStandingsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12p\n" +
+	"\x03Own\x12\x18.kith.v1.OwnRoomsRequest\x1a\x19.kith.v1.OwnRoomsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12a\n" +
+	"\x04Send\x12\x1a.kith.v1.SendToRoomRequest\x1a\x1b.kith.v1.SendToRoomResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x04\x88\x01\x01\x12a\n" +
+	"\x06People\x12\x1a.kith.v1.RoomPeopleRequest\x1a\x1b.kith.v1.RoomPeopleResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12i\n" +
+	"\tSetStatus\x12\x1d.kith.v1.SetRoomStatusRequest\x1a\x1e.kith.v1.SetRoomStatusResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12m\n" +
+	"\vAnswerOffer\x12\x1f.kith.v1.AnswerRoomOfferRequest\x1a .kith.v1.AnswerRoomOfferResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12g\n" +
+	"\bStatuses\x12\x1c.kith.v1.RoomStatusesRequest\x1a\x1d.kith.v1.RoomStatusesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12p\n" +
 	"\fSetAttribute\x12 .kith.v1.SetRoomAttributeRequest\x1a!.kith.v1.SetRoomAttributeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x12m\n" +
 	"\n" +
-	"Attributes\x12\x1e.kith.v1.RoomAttributesRequest\x1a\x1f.kith.v1.RoomAttributesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12\\\n" +
-	"\aVisitor\x12\x1b.kith.v1.RoomVisitorRequest\x1a\x1c.kith.v1.RoomVisitorResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Z\n" +
-	"\x05Shows\x12\x1b.kith.v1.ShowsInRoomRequest\x1a\x1c.kith.v1.ShowsInRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
-	"\x04Part\x12\x1a.kith.v1.PartInRoomRequest\x1a\x1b.kith.v1.PartInRoomResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12I\n" +
+	"Attributes\x12\x1e.kith.v1.RoomAttributesRequest\x1a\x1f.kith.v1.RoomAttributesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12_\n" +
+	"\bMayEnter\x12\x1c.kith.v1.MayEnterRoomRequest\x1a\x1d.kith.v1.MayEnterRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12X\n" +
+	"\tIsPresent\x12\x18.kith.v1.IsInRoomRequest\x1a\x19.kith.v1.IsInRoomResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12[\n" +
+	"\n" +
+	"ApplyBlock\x12\x1e.kith.v1.ApplyRoomBlockRequest\x1a\x1f.kith.v1.ApplyRoomBlockResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12I\n" +
 	"\x04Note\x12\x18.kith.v1.NoteRoomRequest\x1a\x19.kith.v1.NoteRoomResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -2616,8 +2617,8 @@ func file_actors_feature_rooms_rooms_proto_rawDescGZIP() []byte {
 var file_actors_feature_rooms_rooms_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_actors_feature_rooms_rooms_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_actors_feature_rooms_rooms_proto_goTypes = []any{
-	(SayRequest_Priority)(0),         // 0: kith.v1.SayRequest.Priority
-	(RoomStanding_Kind)(0),           // 1: kith.v1.RoomStanding.Kind
+	(SendToRoomRequest_Priority)(0),  // 0: kith.v1.SendToRoomRequest.Priority
+	(RoomStatus_Kind)(0),             // 1: kith.v1.RoomStatus.Kind
 	(*RoomInfo)(nil),                 // 2: kith.v1.RoomInfo
 	(*CreateRoomRequest)(nil),        // 3: kith.v1.CreateRoomRequest
 	(*CreateRoomResponse)(nil),       // 4: kith.v1.CreateRoomResponse
@@ -2629,35 +2630,35 @@ var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 	(*DissolveRoomResponse)(nil),     // 10: kith.v1.DissolveRoomResponse
 	(*OwnRoomsRequest)(nil),          // 11: kith.v1.OwnRoomsRequest
 	(*OwnRoomsResponse)(nil),         // 12: kith.v1.OwnRoomsResponse
-	(*SayRequest)(nil),               // 13: kith.v1.SayRequest
-	(*SayResponse)(nil),              // 14: kith.v1.SayResponse
+	(*SendToRoomRequest)(nil),        // 13: kith.v1.SendToRoomRequest
+	(*SendToRoomResponse)(nil),       // 14: kith.v1.SendToRoomResponse
 	(*RoomPeopleRequest)(nil),        // 15: kith.v1.RoomPeopleRequest
 	(*RoomPeopleResponse)(nil),       // 16: kith.v1.RoomPeopleResponse
-	(*SetRoomStandingRequest)(nil),   // 17: kith.v1.SetRoomStandingRequest
-	(*SetRoomStandingResponse)(nil),  // 18: kith.v1.SetRoomStandingResponse
+	(*SetRoomStatusRequest)(nil),     // 17: kith.v1.SetRoomStatusRequest
+	(*SetRoomStatusResponse)(nil),    // 18: kith.v1.SetRoomStatusResponse
 	(*AnswerRoomOfferRequest)(nil),   // 19: kith.v1.AnswerRoomOfferRequest
 	(*AnswerRoomOfferResponse)(nil),  // 20: kith.v1.AnswerRoomOfferResponse
-	(*RoomStandingsRequest)(nil),     // 21: kith.v1.RoomStandingsRequest
-	(*RoomStandingsResponse)(nil),    // 22: kith.v1.RoomStandingsResponse
+	(*RoomStatusesRequest)(nil),      // 21: kith.v1.RoomStatusesRequest
+	(*RoomStatusesResponse)(nil),     // 22: kith.v1.RoomStatusesResponse
 	(*SetRoomAttributeRequest)(nil),  // 23: kith.v1.SetRoomAttributeRequest
 	(*SetRoomAttributeResponse)(nil), // 24: kith.v1.SetRoomAttributeResponse
 	(*RoomAttributesRequest)(nil),    // 25: kith.v1.RoomAttributesRequest
 	(*RoomAttributesResponse)(nil),   // 26: kith.v1.RoomAttributesResponse
-	(*RoomVisitorRequest)(nil),       // 27: kith.v1.RoomVisitorRequest
-	(*RoomVisitorResponse)(nil),      // 28: kith.v1.RoomVisitorResponse
-	(*ShowsInRoomRequest)(nil),       // 29: kith.v1.ShowsInRoomRequest
-	(*ShowsInRoomResponse)(nil),      // 30: kith.v1.ShowsInRoomResponse
-	(*PartInRoomRequest)(nil),        // 31: kith.v1.PartInRoomRequest
-	(*PartInRoomResponse)(nil),       // 32: kith.v1.PartInRoomResponse
+	(*MayEnterRoomRequest)(nil),      // 27: kith.v1.MayEnterRoomRequest
+	(*MayEnterRoomResponse)(nil),     // 28: kith.v1.MayEnterRoomResponse
+	(*IsInRoomRequest)(nil),          // 29: kith.v1.IsInRoomRequest
+	(*IsInRoomResponse)(nil),         // 30: kith.v1.IsInRoomResponse
+	(*ApplyRoomBlockRequest)(nil),    // 31: kith.v1.ApplyRoomBlockRequest
+	(*ApplyRoomBlockResponse)(nil),   // 32: kith.v1.ApplyRoomBlockResponse
 	(*NoteRoomRequest)(nil),          // 33: kith.v1.NoteRoomRequest
 	(*NoteRoomResponse)(nil),         // 34: kith.v1.NoteRoomResponse
-	(*RoomSaid)(nil),                 // 35: kith.v1.RoomSaid
-	(*RoomCrowd)(nil),                // 36: kith.v1.RoomCrowd
+	(*RoomMessage)(nil),              // 35: kith.v1.RoomMessage
+	(*RoomOccupancy)(nil),            // 36: kith.v1.RoomOccupancy
 	(*RoomChanged)(nil),              // 37: kith.v1.RoomChanged
 	(*RoomAttributeSet)(nil),         // 38: kith.v1.RoomAttributeSet
-	(*RoomStandingChanged)(nil),      // 39: kith.v1.RoomStandingChanged
+	(*RoomStatusChanged)(nil),        // 39: kith.v1.RoomStatusChanged
 	(*Room)(nil),                     // 40: kith.v1.Room
-	(*RoomStanding)(nil),             // 41: kith.v1.RoomStanding
+	(*RoomStatus)(nil),               // 41: kith.v1.RoomStatus
 	(*RoomAttribute)(nil),            // 42: kith.v1.RoomAttribute
 	(*OwnRoom)(nil),                  // 43: kith.v1.OwnRoom
 	(*Content)(nil),                  // 44: kith.v1.Content
@@ -2665,57 +2666,57 @@ var file_actors_feature_rooms_rooms_proto_goTypes = []any{
 }
 var file_actors_feature_rooms_rooms_proto_depIdxs = []int32{
 	2,  // 0: kith.v1.GetRoomResponse.room:type_name -> kith.v1.RoomInfo
-	1,  // 1: kith.v1.GetRoomResponse.standing:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 2: kith.v1.GetRoomResponse.offered:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 1: kith.v1.GetRoomResponse.status:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 2: kith.v1.GetRoomResponse.offered:type_name -> kith.v1.RoomStatus.Kind
 	6,  // 3: kith.v1.OwnRoomsResponse.rooms:type_name -> kith.v1.GetRoomResponse
-	44, // 4: kith.v1.SayRequest.content:type_name -> kith.v1.Content
-	0,  // 5: kith.v1.SayRequest.priority:type_name -> kith.v1.SayRequest.Priority
-	41, // 6: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStanding
-	1,  // 7: kith.v1.SetRoomStandingRequest.kind:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 8: kith.v1.AnswerRoomOfferRequest.accept:type_name -> kith.v1.RoomStanding.Kind
-	41, // 9: kith.v1.RoomStandingsResponse.people:type_name -> kith.v1.RoomStanding
+	44, // 4: kith.v1.SendToRoomRequest.content:type_name -> kith.v1.Content
+	0,  // 5: kith.v1.SendToRoomRequest.priority:type_name -> kith.v1.SendToRoomRequest.Priority
+	41, // 6: kith.v1.RoomPeopleResponse.people:type_name -> kith.v1.RoomStatus
+	1,  // 7: kith.v1.SetRoomStatusRequest.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 8: kith.v1.AnswerRoomOfferRequest.accept:type_name -> kith.v1.RoomStatus.Kind
+	41, // 9: kith.v1.RoomStatusesResponse.people:type_name -> kith.v1.RoomStatus
 	42, // 10: kith.v1.RoomAttributesResponse.attributes:type_name -> kith.v1.RoomAttribute
 	45, // 11: kith.v1.NoteRoomRequest.role:type_name -> kith.v1.Role
-	44, // 12: kith.v1.RoomSaid.content:type_name -> kith.v1.Content
-	0,  // 13: kith.v1.RoomSaid.priority:type_name -> kith.v1.SayRequest.Priority
-	45, // 14: kith.v1.RoomSaid.role:type_name -> kith.v1.Role
+	44, // 12: kith.v1.RoomMessage.content:type_name -> kith.v1.Content
+	0,  // 13: kith.v1.RoomMessage.priority:type_name -> kith.v1.SendToRoomRequest.Priority
+	45, // 14: kith.v1.RoomMessage.role:type_name -> kith.v1.Role
 	2,  // 15: kith.v1.RoomChanged.room:type_name -> kith.v1.RoomInfo
-	1,  // 16: kith.v1.RoomStandingChanged.kind:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 17: kith.v1.RoomStandingChanged.offered:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 18: kith.v1.RoomStanding.kind:type_name -> kith.v1.RoomStanding.Kind
-	1,  // 19: kith.v1.RoomStanding.offered:type_name -> kith.v1.RoomStanding.Kind
+	1,  // 16: kith.v1.RoomStatusChanged.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 17: kith.v1.RoomStatusChanged.offered:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 18: kith.v1.RoomStatus.kind:type_name -> kith.v1.RoomStatus.Kind
+	1,  // 19: kith.v1.RoomStatus.offered:type_name -> kith.v1.RoomStatus.Kind
 	45, // 20: kith.v1.OwnRoom.role:type_name -> kith.v1.Role
 	3,  // 21: kith.v1.Rooms.Create:input_type -> kith.v1.CreateRoomRequest
 	5,  // 22: kith.v1.Rooms.Get:input_type -> kith.v1.GetRoomRequest
 	7,  // 23: kith.v1.Rooms.Change:input_type -> kith.v1.ChangeRoomRequest
 	9,  // 24: kith.v1.Rooms.Dissolve:input_type -> kith.v1.DissolveRoomRequest
 	11, // 25: kith.v1.Rooms.Own:input_type -> kith.v1.OwnRoomsRequest
-	13, // 26: kith.v1.Rooms.Say:input_type -> kith.v1.SayRequest
+	13, // 26: kith.v1.Rooms.Send:input_type -> kith.v1.SendToRoomRequest
 	15, // 27: kith.v1.Rooms.People:input_type -> kith.v1.RoomPeopleRequest
-	17, // 28: kith.v1.Rooms.SetStanding:input_type -> kith.v1.SetRoomStandingRequest
-	19, // 29: kith.v1.Rooms.Answer:input_type -> kith.v1.AnswerRoomOfferRequest
-	21, // 30: kith.v1.Rooms.Standings:input_type -> kith.v1.RoomStandingsRequest
+	17, // 28: kith.v1.Rooms.SetStatus:input_type -> kith.v1.SetRoomStatusRequest
+	19, // 29: kith.v1.Rooms.AnswerOffer:input_type -> kith.v1.AnswerRoomOfferRequest
+	21, // 30: kith.v1.Rooms.Statuses:input_type -> kith.v1.RoomStatusesRequest
 	23, // 31: kith.v1.Rooms.SetAttribute:input_type -> kith.v1.SetRoomAttributeRequest
 	25, // 32: kith.v1.Rooms.Attributes:input_type -> kith.v1.RoomAttributesRequest
-	27, // 33: kith.v1.Rooms.Visitor:input_type -> kith.v1.RoomVisitorRequest
-	29, // 34: kith.v1.Rooms.Shows:input_type -> kith.v1.ShowsInRoomRequest
-	31, // 35: kith.v1.Rooms.Part:input_type -> kith.v1.PartInRoomRequest
+	27, // 33: kith.v1.Rooms.MayEnter:input_type -> kith.v1.MayEnterRoomRequest
+	29, // 34: kith.v1.Rooms.IsPresent:input_type -> kith.v1.IsInRoomRequest
+	31, // 35: kith.v1.Rooms.ApplyBlock:input_type -> kith.v1.ApplyRoomBlockRequest
 	33, // 36: kith.v1.Rooms.Note:input_type -> kith.v1.NoteRoomRequest
 	4,  // 37: kith.v1.Rooms.Create:output_type -> kith.v1.CreateRoomResponse
 	6,  // 38: kith.v1.Rooms.Get:output_type -> kith.v1.GetRoomResponse
 	8,  // 39: kith.v1.Rooms.Change:output_type -> kith.v1.ChangeRoomResponse
 	10, // 40: kith.v1.Rooms.Dissolve:output_type -> kith.v1.DissolveRoomResponse
 	12, // 41: kith.v1.Rooms.Own:output_type -> kith.v1.OwnRoomsResponse
-	14, // 42: kith.v1.Rooms.Say:output_type -> kith.v1.SayResponse
+	14, // 42: kith.v1.Rooms.Send:output_type -> kith.v1.SendToRoomResponse
 	16, // 43: kith.v1.Rooms.People:output_type -> kith.v1.RoomPeopleResponse
-	18, // 44: kith.v1.Rooms.SetStanding:output_type -> kith.v1.SetRoomStandingResponse
-	20, // 45: kith.v1.Rooms.Answer:output_type -> kith.v1.AnswerRoomOfferResponse
-	22, // 46: kith.v1.Rooms.Standings:output_type -> kith.v1.RoomStandingsResponse
+	18, // 44: kith.v1.Rooms.SetStatus:output_type -> kith.v1.SetRoomStatusResponse
+	20, // 45: kith.v1.Rooms.AnswerOffer:output_type -> kith.v1.AnswerRoomOfferResponse
+	22, // 46: kith.v1.Rooms.Statuses:output_type -> kith.v1.RoomStatusesResponse
 	24, // 47: kith.v1.Rooms.SetAttribute:output_type -> kith.v1.SetRoomAttributeResponse
 	26, // 48: kith.v1.Rooms.Attributes:output_type -> kith.v1.RoomAttributesResponse
-	28, // 49: kith.v1.Rooms.Visitor:output_type -> kith.v1.RoomVisitorResponse
-	30, // 50: kith.v1.Rooms.Shows:output_type -> kith.v1.ShowsInRoomResponse
-	32, // 51: kith.v1.Rooms.Part:output_type -> kith.v1.PartInRoomResponse
+	28, // 49: kith.v1.Rooms.MayEnter:output_type -> kith.v1.MayEnterRoomResponse
+	30, // 50: kith.v1.Rooms.IsPresent:output_type -> kith.v1.IsInRoomResponse
+	32, // 51: kith.v1.Rooms.ApplyBlock:output_type -> kith.v1.ApplyRoomBlockResponse
 	34, // 52: kith.v1.Rooms.Note:output_type -> kith.v1.NoteRoomResponse
 	37, // [37:53] is the sub-list for method output_type
 	21, // [21:37] is the sub-list for method input_type

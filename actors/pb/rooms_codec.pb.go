@@ -97,17 +97,23 @@ func (m *OwnRoomsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *OwnRoomsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *OwnRoomsResponse) CloneVT() *OwnRoomsResponse { return ProtoClone(m).(*OwnRoomsResponse) }
 
-func (m *SayRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *SayRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *SayRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *SayRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *SayRequest) CloneVT() *SayRequest                         { return ProtoClone(m).(*SayRequest) }
+func (m *SendToRoomRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SendToRoomRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SendToRoomRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SendToRoomRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *SendToRoomRequest) CloneVT() *SendToRoomRequest { return ProtoClone(m).(*SendToRoomRequest) }
 
-func (m *SayResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *SayResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *SayResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *SayResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *SayResponse) CloneVT() *SayResponse                        { return ProtoClone(m).(*SayResponse) }
+func (m *SendToRoomResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SendToRoomResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SendToRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SendToRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SendToRoomResponse) CloneVT() *SendToRoomResponse {
+	return ProtoClone(m).(*SendToRoomResponse)
+}
 
 func (m *RoomPeopleRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *RoomPeopleRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -127,24 +133,24 @@ func (m *RoomPeopleResponse) CloneVT() *RoomPeopleResponse {
 	return ProtoClone(m).(*RoomPeopleResponse)
 }
 
-func (m *SetRoomStandingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SetRoomStandingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetRoomStandingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetRoomStatusRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetRoomStatusRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetRoomStatusRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetRoomStandingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetRoomStandingRequest) CloneVT() *SetRoomStandingRequest {
-	return ProtoClone(m).(*SetRoomStandingRequest)
+func (m *SetRoomStatusRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetRoomStatusRequest) CloneVT() *SetRoomStatusRequest {
+	return ProtoClone(m).(*SetRoomStatusRequest)
 }
 
-func (m *SetRoomStandingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SetRoomStandingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SetRoomStandingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SetRoomStatusResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetRoomStatusResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetRoomStatusResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SetRoomStandingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SetRoomStandingResponse) CloneVT() *SetRoomStandingResponse {
-	return ProtoClone(m).(*SetRoomStandingResponse)
+func (m *SetRoomStatusResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetRoomStatusResponse) CloneVT() *SetRoomStatusResponse {
+	return ProtoClone(m).(*SetRoomStatusResponse)
 }
 
 func (m *AnswerRoomOfferRequest) SizeVT() int                { return ProtoSize(m) }
@@ -167,24 +173,24 @@ func (m *AnswerRoomOfferResponse) CloneVT() *AnswerRoomOfferResponse {
 	return ProtoClone(m).(*AnswerRoomOfferResponse)
 }
 
-func (m *RoomStandingsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomStandingsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomStandingsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RoomStatusesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RoomStatusesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RoomStatusesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomStandingsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomStandingsRequest) CloneVT() *RoomStandingsRequest {
-	return ProtoClone(m).(*RoomStandingsRequest)
+func (m *RoomStatusesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RoomStatusesRequest) CloneVT() *RoomStatusesRequest {
+	return ProtoClone(m).(*RoomStatusesRequest)
 }
 
-func (m *RoomStandingsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomStandingsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomStandingsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RoomStatusesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RoomStatusesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RoomStatusesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomStandingsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomStandingsResponse) CloneVT() *RoomStandingsResponse {
-	return ProtoClone(m).(*RoomStandingsResponse)
+func (m *RoomStatusesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RoomStatusesResponse) CloneVT() *RoomStatusesResponse {
+	return ProtoClone(m).(*RoomStatusesResponse)
 }
 
 func (m *SetRoomAttributeRequest) SizeVT() int                { return ProtoSize(m) }
@@ -227,62 +233,60 @@ func (m *RoomAttributesResponse) CloneVT() *RoomAttributesResponse {
 	return ProtoClone(m).(*RoomAttributesResponse)
 }
 
-func (m *RoomVisitorRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomVisitorRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomVisitorRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayEnterRoomRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MayEnterRoomRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayEnterRoomRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomVisitorRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomVisitorRequest) CloneVT() *RoomVisitorRequest {
-	return ProtoClone(m).(*RoomVisitorRequest)
+func (m *MayEnterRoomRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayEnterRoomRequest) CloneVT() *MayEnterRoomRequest {
+	return ProtoClone(m).(*MayEnterRoomRequest)
 }
 
-func (m *RoomVisitorResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomVisitorResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomVisitorResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayEnterRoomResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MayEnterRoomResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayEnterRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomVisitorResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomVisitorResponse) CloneVT() *RoomVisitorResponse {
-	return ProtoClone(m).(*RoomVisitorResponse)
+func (m *MayEnterRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayEnterRoomResponse) CloneVT() *MayEnterRoomResponse {
+	return ProtoClone(m).(*MayEnterRoomResponse)
 }
 
-func (m *ShowsInRoomRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ShowsInRoomRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShowsInRoomRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *IsInRoomRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *IsInRoomRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *IsInRoomRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShowsInRoomRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShowsInRoomRequest) CloneVT() *ShowsInRoomRequest {
-	return ProtoClone(m).(*ShowsInRoomRequest)
+func (m *IsInRoomRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *IsInRoomRequest) CloneVT() *IsInRoomRequest  { return ProtoClone(m).(*IsInRoomRequest) }
+
+func (m *IsInRoomResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *IsInRoomResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *IsInRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *IsInRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *IsInRoomResponse) CloneVT() *IsInRoomResponse { return ProtoClone(m).(*IsInRoomResponse) }
+
+func (m *ApplyRoomBlockRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyRoomBlockRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyRoomBlockRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ApplyRoomBlockRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyRoomBlockRequest) CloneVT() *ApplyRoomBlockRequest {
+	return ProtoClone(m).(*ApplyRoomBlockRequest)
 }
 
-func (m *ShowsInRoomResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ShowsInRoomResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ShowsInRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ApplyRoomBlockResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ApplyRoomBlockResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ApplyRoomBlockResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ShowsInRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ShowsInRoomResponse) CloneVT() *ShowsInRoomResponse {
-	return ProtoClone(m).(*ShowsInRoomResponse)
-}
-
-func (m *PartInRoomRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *PartInRoomRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PartInRoomRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *PartInRoomRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *PartInRoomRequest) CloneVT() *PartInRoomRequest { return ProtoClone(m).(*PartInRoomRequest) }
-
-func (m *PartInRoomResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *PartInRoomResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *PartInRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *PartInRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *PartInRoomResponse) CloneVT() *PartInRoomResponse {
-	return ProtoClone(m).(*PartInRoomResponse)
+func (m *ApplyRoomBlockResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ApplyRoomBlockResponse) CloneVT() *ApplyRoomBlockResponse {
+	return ProtoClone(m).(*ApplyRoomBlockResponse)
 }
 
 func (m *NoteRoomRequest) SizeVT() int                { return ProtoSize(m) }
@@ -301,17 +305,17 @@ func (m *NoteRoomResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *NoteRoomResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *NoteRoomResponse) CloneVT() *NoteRoomResponse { return ProtoClone(m).(*NoteRoomResponse) }
 
-func (m *RoomSaid) SizeVT() int                                  { return ProtoSize(m) }
-func (m *RoomSaid) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *RoomSaid) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *RoomSaid) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *RoomSaid) CloneVT() *RoomSaid                           { return ProtoClone(m).(*RoomSaid) }
+func (m *RoomMessage) SizeVT() int                                  { return ProtoSize(m) }
+func (m *RoomMessage) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *RoomMessage) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *RoomMessage) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *RoomMessage) CloneVT() *RoomMessage                        { return ProtoClone(m).(*RoomMessage) }
 
-func (m *RoomCrowd) SizeVT() int                                  { return ProtoSize(m) }
-func (m *RoomCrowd) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *RoomCrowd) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *RoomCrowd) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *RoomCrowd) CloneVT() *RoomCrowd                          { return ProtoClone(m).(*RoomCrowd) }
+func (m *RoomOccupancy) SizeVT() int                                  { return ProtoSize(m) }
+func (m *RoomOccupancy) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *RoomOccupancy) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *RoomOccupancy) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *RoomOccupancy) CloneVT() *RoomOccupancy                      { return ProtoClone(m).(*RoomOccupancy) }
 
 func (m *RoomChanged) SizeVT() int                                  { return ProtoSize(m) }
 func (m *RoomChanged) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -327,15 +331,13 @@ func (m *RoomAttributeSet) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *RoomAttributeSet) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *RoomAttributeSet) CloneVT() *RoomAttributeSet { return ProtoClone(m).(*RoomAttributeSet) }
 
-func (m *RoomStandingChanged) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomStandingChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomStandingChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *RoomStatusChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *RoomStatusChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RoomStatusChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomStandingChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomStandingChanged) CloneVT() *RoomStandingChanged {
-	return ProtoClone(m).(*RoomStandingChanged)
-}
+func (m *RoomStatusChanged) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *RoomStatusChanged) CloneVT() *RoomStatusChanged { return ProtoClone(m).(*RoomStatusChanged) }
 
 func (m *Room) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Room) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -343,11 +345,11 @@ func (m *Room) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarsh
 func (m *Room) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Room) CloneVT() *Room                               { return ProtoClone(m).(*Room) }
 
-func (m *RoomStanding) SizeVT() int                                  { return ProtoSize(m) }
-func (m *RoomStanding) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *RoomStanding) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *RoomStanding) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *RoomStanding) CloneVT() *RoomStanding                       { return ProtoClone(m).(*RoomStanding) }
+func (m *RoomStatus) SizeVT() int                                  { return ProtoSize(m) }
+func (m *RoomStatus) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *RoomStatus) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *RoomStatus) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *RoomStatus) CloneVT() *RoomStatus                         { return ProtoClone(m).(*RoomStatus) }
 
 func (m *RoomAttribute) SizeVT() int                                  { return ProtoSize(m) }
 func (m *RoomAttribute) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

@@ -3,21 +3,21 @@
 
 package pb
 
-// RoomStandingKey is the key of a row of RoomStanding.
-type RoomStandingKey struct {
+// RoomStatusKey is the key of a row of RoomStatus.
+type RoomStatusKey struct {
 	User uint64
 }
 
 // Row says which rows have such keys.
-func (RoomStandingKey) Row() *RoomStanding { return nil }
+func (RoomStatusKey) Row() *RoomStatus { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k RoomStandingKey) AppendTo(b Key) Key {
+func (k RoomStatusKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom splits off a leading key.
-func (RoomStandingKey) TakeFrom(b Key) (k RoomStandingKey, rest Key) {
+func (RoomStatusKey) TakeFrom(b Key) (k RoomStatusKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }

@@ -21,33 +21,33 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Sought_Kind int32
+type SearchFilter_Kind int32
 
 const (
-	Sought_KIND_UNSPECIFIED Sought_Kind = 0 // Any.
-	Sought_PICTURE          Sought_Kind = 1 // Also albums and posts with one.
-	Sought_FILM             Sought_Kind = 2 // The same.
-	Sought_VOICE            Sought_Kind = 3
-	Sought_FILE             Sought_Kind = 4
-	Sought_LINK             Sought_Kind = 5 // Also texts with one.
-	Sought_LOCATION         Sought_Kind = 6
+	SearchFilter_KIND_UNSPECIFIED SearchFilter_Kind = 0 // Any.
+	SearchFilter_IMAGE            SearchFilter_Kind = 1 // Also albums and posts with one.
+	SearchFilter_VIDEO            SearchFilter_Kind = 2 // The same.
+	SearchFilter_VOICE            SearchFilter_Kind = 3
+	SearchFilter_FILE             SearchFilter_Kind = 4
+	SearchFilter_LINK             SearchFilter_Kind = 5 // Also texts with one.
+	SearchFilter_LOCATION         SearchFilter_Kind = 6
 )
 
-// Enum value maps for Sought_Kind.
+// Enum value maps for SearchFilter_Kind.
 var (
-	Sought_Kind_name = map[int32]string{
+	SearchFilter_Kind_name = map[int32]string{
 		0: "KIND_UNSPECIFIED",
-		1: "PICTURE",
-		2: "FILM",
+		1: "IMAGE",
+		2: "VIDEO",
 		3: "VOICE",
 		4: "FILE",
 		5: "LINK",
 		6: "LOCATION",
 	}
-	Sought_Kind_value = map[string]int32{
+	SearchFilter_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
-		"PICTURE":          1,
-		"FILM":             2,
+		"IMAGE":            1,
+		"VIDEO":            2,
 		"VOICE":            3,
 		"FILE":             4,
 		"LINK":             5,
@@ -55,35 +55,35 @@ var (
 	}
 )
 
-func (x Sought_Kind) Enum() *Sought_Kind {
-	p := new(Sought_Kind)
+func (x SearchFilter_Kind) Enum() *SearchFilter_Kind {
+	p := new(SearchFilter_Kind)
 	*p = x
 	return p
 }
 
-func (x Sought_Kind) String() string {
+func (x SearchFilter_Kind) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Sought_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (SearchFilter_Kind) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_feature_search_search_proto_enumTypes[0].Descriptor()
 }
 
-func (Sought_Kind) Type() protoreflect.EnumType {
+func (SearchFilter_Kind) Type() protoreflect.EnumType {
 	return &file_actors_feature_search_search_proto_enumTypes[0]
 }
 
-func (x Sought_Kind) Number() protoreflect.EnumNumber {
+func (x SearchFilter_Kind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Sought_Kind.Descriptor instead.
-func (Sought_Kind) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use SearchFilter_Kind.Descriptor instead.
+func (SearchFilter_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// Sought says which messages are wanted. They must meet all of it, and it must not be empty.
-type Sought struct {
+// SearchFilter says which messages are wanted. They must meet all of it, and it must not be empty.
+type SearchFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Up to 256 characters, in up to 16 words. They are looked for in texts, captions, names of files, and titles of links,
 	// without regard to capitals and accents.
@@ -91,30 +91,30 @@ type Sought struct {
 	// An English or Russian word also finds its other forms, and a word of three letters or more finds those that begin with it.
 	// Chinese, Japanese, Korean and Thai are found anywhere in a sentence. Words in "quotation marks" must stand exactly so.
 	// Only if nothing is found, one typo is forgiven in each word of four letters or more, but not in its first letter.
-	Words           string      `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	From            string      `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // User id of the author.
-	Since           int64       `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: at or after this time.
-	Before          int64       `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: before this time; 0: up to now.
-	Kind            Sought_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
-	WithoutComments bool        `protobuf:"varint,6,opt,name=without_comments,json=withoutComments,proto3" json:"without_comments,omitempty"` // Of tribes and pages only the posts.
+	Words           string            `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
+	From            string            `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // User id of the author.
+	Since           int64             `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: at or after this time.
+	Before          int64             `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: before this time; 0: up to now.
+	Kind            SearchFilter_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.SearchFilter_Kind" json:"kind,omitempty"`
+	WithoutComments bool              `protobuf:"varint,6,opt,name=without_comments,json=withoutComments,proto3" json:"without_comments,omitempty"` // Of tribes and pages only the posts.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
-func (x *Sought) Reset() {
-	*x = Sought{}
+func (x *SearchFilter) Reset() {
+	*x = SearchFilter{}
 	mi := &file_actors_feature_search_search_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Sought) String() string {
+func (x *SearchFilter) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Sought) ProtoMessage() {}
+func (*SearchFilter) ProtoMessage() {}
 
-func (x *Sought) ProtoReflect() protoreflect.Message {
+func (x *SearchFilter) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_search_search_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -126,47 +126,47 @@ func (x *Sought) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Sought.ProtoReflect.Descriptor instead.
-func (*Sought) Descriptor() ([]byte, []int) {
+// Deprecated: Use SearchFilter.ProtoReflect.Descriptor instead.
+func (*SearchFilter) Descriptor() ([]byte, []int) {
 	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Sought) GetWords() string {
+func (x *SearchFilter) GetWords() string {
 	if x != nil {
 		return x.Words
 	}
 	return ""
 }
 
-func (x *Sought) GetFrom() string {
+func (x *SearchFilter) GetFrom() string {
 	if x != nil {
 		return x.From
 	}
 	return ""
 }
 
-func (x *Sought) GetSince() int64 {
+func (x *SearchFilter) GetSince() int64 {
 	if x != nil {
 		return x.Since
 	}
 	return 0
 }
 
-func (x *Sought) GetBefore() int64 {
+func (x *SearchFilter) GetBefore() int64 {
 	if x != nil {
 		return x.Before
 	}
 	return 0
 }
 
-func (x *Sought) GetKind() Sought_Kind {
+func (x *SearchFilter) GetKind() SearchFilter_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return Sought_KIND_UNSPECIFIED
+	return SearchFilter_KIND_UNSPECIFIED
 }
 
-func (x *Sought) GetWithoutComments() bool {
+func (x *SearchFilter) GetWithoutComments() bool {
 	if x != nil {
 		return x.WithoutComments
 	}
@@ -175,8 +175,8 @@ func (x *Sought) GetWithoutComments() bool {
 
 type SearchMessagesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sought        *Sought                `protobuf:"bytes,1,opt,name=sought,proto3" json:"sought,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page, with the same `sought`; empty: the first.
+	Filter        *SearchFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page, with the same `filter`; empty: the first.
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The default is 20, the maximum 50.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -212,9 +212,9 @@ func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *SearchMessagesRequest) GetSought() *Sought {
+func (x *SearchMessagesRequest) GetFilter() *SearchFilter {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
@@ -236,7 +236,7 @@ func (x *SearchMessagesRequest) GetLimit() uint32 {
 type SearchWithinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Sought         *Sought                `protobuf:"bytes,2,opt,name=sought,proto3" json:"sought,omitempty"`
+	Filter         *SearchFilter          `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in SearchMessagesRequest.
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -280,9 +280,9 @@ func (x *SearchWithinRequest) GetConversationId() uint64 {
 	return 0
 }
 
-func (x *SearchWithinRequest) GetSought() *Sought {
+func (x *SearchWithinRequest) GetFilter() *SearchFilter {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
@@ -305,8 +305,8 @@ type SearchMessagesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Found []*FoundMessage        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
 	// Empty: there is no more. In a very long history a page may be short, or even empty, and still have a cursor.
-	Cursor   string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Forgiven bool   `protobuf:"varint,3,opt,name=forgiven,proto3" json:"forgiven,omitempty"` // Nothing has these words, so these are messages with similar ones.
+	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Fuzzy  bool   `protobuf:"varint,3,opt,name=fuzzy,proto3" json:"fuzzy,omitempty"` // Nothing has these words, so these are messages with similar ones.
 	// About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later.
 	Unindexed     uint64 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
 	OlderComments bool   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"` // Search.Messages has left out the comments on older posts. Search.Within finds them.
@@ -358,9 +358,9 @@ func (x *SearchMessagesResponse) GetCursor() string {
 	return ""
 }
 
-func (x *SearchMessagesResponse) GetForgiven() bool {
+func (x *SearchMessagesResponse) GetFuzzy() bool {
 	if x != nil {
-		return x.Forgiven
+		return x.Fuzzy
 	}
 	return false
 }
@@ -387,7 +387,7 @@ type FoundMessage struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // User id of the author; empty: it has none.
-	Kind           Sought_Kind            `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.Sought_Kind" json:"kind,omitempty"`
+	Kind           SearchFilter_Kind      `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.SearchFilter_Kind" json:"kind,omitempty"`
 	Excerpt        string                 `protobuf:"bytes,6,opt,name=excerpt,proto3" json:"excerpt,omitempty"` // Up to 160 characters around the first word that was found, with "…" where it is cut.
 	Words          []*FoundWord           `protobuf:"bytes,7,rep,name=words,proto3" json:"words,omitempty"`
 	Forwarded      bool                   `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                // The words are not those of `by`.
@@ -457,11 +457,11 @@ func (x *FoundMessage) GetBy() string {
 	return ""
 }
 
-func (x *FoundMessage) GetKind() Sought_Kind {
+func (x *FoundMessage) GetKind() SearchFilter_Kind {
 	if x != nil {
 		return x.Kind
 	}
-	return Sought_KIND_UNSPECIFIED
+	return SearchFilter_KIND_UNSPECIFIED
 }
 
 func (x *FoundMessage) GetExcerpt() string {
@@ -1185,16 +1185,16 @@ func (*ForgetFrequentResponse) Descriptor() ([]byte, []int) {
 type SearchPartRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Sought         *Sought                `protobuf:"bytes,2,opt,name=sought,proto3" json:"sought,omitempty"`
-	Forgive        bool                   `protobuf:"varint,3,opt,name=forgive,proto3" json:"forgive,omitempty"`
+	Filter         *SearchFilter          `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
+	Fuzzy          bool                   `protobuf:"varint,3,opt,name=fuzzy,proto3" json:"fuzzy,omitempty"`
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	BeforeSeq      uint64                 `protobuf:"varint,5,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // Only messages before this one; 0: all.
-	Most           *SearchEffort          `protobuf:"bytes,6,opt,name=most,proto3" json:"most,omitempty"`                             // How much it may read.
+	Max            *SearchCost            `protobuf:"bytes,6,opt,name=max,proto3" json:"max,omitempty"`                               // How much it may read.
 	// Only what is ordered at or after this time, and before that one, can get into the page. Unix milliseconds; 0: any.
 	Since         int64  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
 	Before        int64  `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
 	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // Under the post just before before_seq, only comments before this one; 0: all.
-	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched, as far as `most` allows; 0: all, in pages.
+	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched, as far as `max` allows; 0: all, in pages.
 	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // A tribe or a page asks the thread of a post that the caller reads.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1237,16 +1237,16 @@ func (x *SearchPartRequest) GetConversationId() uint64 {
 	return 0
 }
 
-func (x *SearchPartRequest) GetSought() *Sought {
+func (x *SearchPartRequest) GetFilter() *SearchFilter {
 	if x != nil {
-		return x.Sought
+		return x.Filter
 	}
 	return nil
 }
 
-func (x *SearchPartRequest) GetForgive() bool {
+func (x *SearchPartRequest) GetFuzzy() bool {
 	if x != nil {
-		return x.Forgive
+		return x.Fuzzy
 	}
 	return false
 }
@@ -1265,9 +1265,9 @@ func (x *SearchPartRequest) GetBeforeSeq() uint64 {
 	return 0
 }
 
-func (x *SearchPartRequest) GetMost() *SearchEffort {
+func (x *SearchPartRequest) GetMax() *SearchCost {
 	if x != nil {
-		return x.Most
+		return x.Max
 	}
 	return nil
 }
@@ -1311,7 +1311,7 @@ type SearchPartResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Found         []*FoundMessage        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
 	Stopped       *FoundMessage          `protobuf:"bytes,2,opt,name=stopped,proto3" json:"stopped,omitempty"` // Set if it has not looked at the messages before this seq and time.
-	Effort        *SearchEffort          `protobuf:"bytes,3,opt,name=effort,proto3" json:"effort,omitempty"`   // How much it has read.
+	Cost          *SearchCost            `protobuf:"bytes,3,opt,name=cost,proto3" json:"cost,omitempty"`       // How much it has read.
 	Unindexed     uint64                 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
 	OlderComments bool                   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1362,9 +1362,9 @@ func (x *SearchPartResponse) GetStopped() *FoundMessage {
 	return nil
 }
 
-func (x *SearchPartResponse) GetEffort() *SearchEffort {
+func (x *SearchPartResponse) GetCost() *SearchCost {
 	if x != nil {
-		return x.Effort
+		return x.Cost
 	}
 	return nil
 }
@@ -1383,7 +1383,7 @@ func (x *SearchPartResponse) GetOlderComments() bool {
 	return false
 }
 
-type SearchEffort struct {
+type SearchCost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`         // Of the index.
 	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"`     // Messages that the index has named, but that were not wanted.
@@ -1394,20 +1394,20 @@ type SearchEffort struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SearchEffort) Reset() {
-	*x = SearchEffort{}
+func (x *SearchCost) Reset() {
+	*x = SearchCost{}
 	mi := &file_actors_feature_search_search_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SearchEffort) String() string {
+func (x *SearchCost) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SearchEffort) ProtoMessage() {}
+func (*SearchCost) ProtoMessage() {}
 
-func (x *SearchEffort) ProtoReflect() protoreflect.Message {
+func (x *SearchCost) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_search_search_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1419,40 +1419,40 @@ func (x *SearchEffort) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SearchEffort.ProtoReflect.Descriptor instead.
-func (*SearchEffort) Descriptor() ([]byte, []int) {
+// Deprecated: Use SearchCost.ProtoReflect.Descriptor instead.
+func (*SearchCost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *SearchEffort) GetRows() uint32 {
+func (x *SearchCost) GetRows() uint32 {
 	if x != nil {
 		return x.Rows
 	}
 	return 0
 }
 
-func (x *SearchEffort) GetMisses() uint32 {
+func (x *SearchCost) GetMisses() uint32 {
 	if x != nil {
 		return x.Misses
 	}
 	return 0
 }
 
-func (x *SearchEffort) GetFresh() uint32 {
+func (x *SearchCost) GetFresh() uint32 {
 	if x != nil {
 		return x.Fresh
 	}
 	return 0
 }
 
-func (x *SearchEffort) GetBytes() uint64 {
+func (x *SearchCost) GetBytes() uint64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-func (x *SearchEffort) GetComments() uint32 {
+func (x *SearchCost) GetComments() uint32 {
 	if x != nil {
 		return x.Comments
 	}
@@ -1797,43 +1797,43 @@ var File_actors_feature_search_search_proto protoreflect.FileDescriptor
 
 const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\x97\x02\n" +
-	"\x06Sought\x12\x14\n" +
+	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xa2\x02\n" +
+	"\fSearchFilter\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06before\x18\x04 \x01(\x03R\x06before\x12(\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\x14.kith.v1.Sought.KindR\x04kind\x12)\n" +
-	"\x10without_comments\x18\x06 \x01(\bR\x0fwithoutComments\"`\n" +
+	"\x06before\x18\x04 \x01(\x03R\x06before\x12.\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\x1a.kith.v1.SearchFilter.KindR\x04kind\x12)\n" +
+	"\x10without_comments\x18\x06 \x01(\bR\x0fwithoutComments\"_\n" +
 	"\x04Kind\x12\x14\n" +
-	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
-	"\aPICTURE\x10\x01\x12\b\n" +
-	"\x04FILM\x10\x02\x12\t\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05IMAGE\x10\x01\x12\t\n" +
+	"\x05VIDEO\x10\x02\x12\t\n" +
 	"\x05VOICE\x10\x03\x12\b\n" +
 	"\x04FILE\x10\x04\x12\b\n" +
 	"\x04LINK\x10\x05\x12\f\n" +
-	"\bLOCATION\x10\x06\"n\n" +
-	"\x15SearchMessagesRequest\x12'\n" +
-	"\x06sought\x18\x01 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x16\n" +
+	"\bLOCATION\x10\x06\"t\n" +
+	"\x15SearchMessagesRequest\x12-\n" +
+	"\x06filter\x18\x01 \x01(\v2\x15.kith.v1.SearchFilterR\x06filter\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x95\x01\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x9b\x01\n" +
 	"\x13SearchWithinRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
-	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x16\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12-\n" +
+	"\x06filter\x18\x02 \x01(\v2\x15.kith.v1.SearchFilterR\x06filter\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xbe\x01\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xb8\x01\n" +
 	"\x16SearchMessagesResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1a\n" +
-	"\bforgiven\x18\x03 \x01(\bR\bforgiven\x12\x1c\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05fuzzy\x18\x03 \x01(\bR\x05fuzzy\x12\x1c\n" +
 	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\x12%\n" +
-	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\xe3\x02\n" +
+	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\xe9\x02\n" +
 	"\fFoundMessage\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x0e\n" +
-	"\x02by\x18\x04 \x01(\tR\x02by\x12(\n" +
-	"\x04kind\x18\x05 \x01(\x0e2\x14.kith.v1.Sought.KindR\x04kind\x12\x18\n" +
+	"\x02by\x18\x04 \x01(\tR\x02by\x12.\n" +
+	"\x04kind\x18\x05 \x01(\x0e2\x1a.kith.v1.SearchFilter.KindR\x04kind\x12\x18\n" +
 	"\aexcerpt\x18\x06 \x01(\tR\aexcerpt\x12(\n" +
 	"\x05words\x18\a \x03(\v2\x12.kith.v1.FoundWordR\x05words\x12\x1c\n" +
 	"\tforwarded\x18\b \x01(\bR\tforwarded\x12\x1c\n" +
@@ -1881,29 +1881,30 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16ForgetFrequentResponse\"\xed\x02\n" +
+	"\x16ForgetFrequentResponse\"\xeb\x02\n" +
 	"\x11SearchPartRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12'\n" +
-	"\x06sought\x18\x02 \x01(\v2\x0f.kith.v1.SoughtR\x06sought\x12\x18\n" +
-	"\aforgive\x18\x03 \x01(\bR\aforgive\x12\x14\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12-\n" +
+	"\x06filter\x18\x02 \x01(\v2\x15.kith.v1.SearchFilterR\x06filter\x12\x14\n" +
+	"\x05fuzzy\x18\x03 \x01(\bR\x05fuzzy\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"before_seq\x18\x05 \x01(\x04R\tbeforeSeq\x12)\n" +
-	"\x04most\x18\x06 \x01(\v2\x15.kith.v1.SearchEffortR\x04most\x12\x14\n" +
+	"before_seq\x18\x05 \x01(\x04R\tbeforeSeq\x12%\n" +
+	"\x03max\x18\x06 \x01(\v2\x13.kith.v1.SearchCostR\x03max\x12\x14\n" +
 	"\x05since\x18\a \x01(\x03R\x05since\x12\x16\n" +
 	"\x06before\x18\b \x01(\x03R\x06before\x12%\n" +
 	"\x0ebefore_comment\x18\t \x01(\x04R\rbeforeComment\x12\x18\n" +
 	"\athreads\x18\n" +
 	" \x01(\rR\athreads\x12\x1d\n" +
 	"\n" +
-	"from_above\x18\v \x01(\bR\tfromAbove\"\xe6\x01\n" +
+	"from_above\x18\v \x01(\bR\tfromAbove\"\xe0\x01\n" +
 	"\x12SearchPartResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
-	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12-\n" +
-	"\x06effort\x18\x03 \x01(\v2\x15.kith.v1.SearchEffortR\x06effort\x12\x1c\n" +
+	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12'\n" +
+	"\x04cost\x18\x03 \x01(\v2\x13.kith.v1.SearchCostR\x04cost\x12\x1c\n" +
 	"\tunindexed\x18\x04 \x01(\x04R\tunindexed\x12%\n" +
-	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\x82\x01\n" +
-	"\fSearchEffort\x12\x12\n" +
+	"\x0eolder_comments\x18\x05 \x01(\bR\rolderComments\"\x80\x01\n" +
+	"\n" +
+	"SearchCost\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\rR\x04rows\x12\x16\n" +
 	"\x06misses\x18\x02 \x01(\rR\x06misses\x12\x14\n" +
 	"\x05fresh\x18\x03 \x01(\rR\x05fresh\x12\x14\n" +
@@ -1957,8 +1958,8 @@ func file_actors_feature_search_search_proto_rawDescGZIP() []byte {
 var file_actors_feature_search_search_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_search_search_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_search_search_proto_goTypes = []any{
-	(Sought_Kind)(0),               // 0: kith.v1.Sought.Kind
-	(*Sought)(nil),                 // 1: kith.v1.Sought
+	(SearchFilter_Kind)(0),         // 0: kith.v1.SearchFilter.Kind
+	(*SearchFilter)(nil),           // 1: kith.v1.SearchFilter
 	(*SearchMessagesRequest)(nil),  // 2: kith.v1.SearchMessagesRequest
 	(*SearchWithinRequest)(nil),    // 3: kith.v1.SearchWithinRequest
 	(*SearchMessagesResponse)(nil), // 4: kith.v1.SearchMessagesResponse
@@ -1978,7 +1979,7 @@ var file_actors_feature_search_search_proto_goTypes = []any{
 	(*ForgetFrequentResponse)(nil), // 18: kith.v1.ForgetFrequentResponse
 	(*SearchPartRequest)(nil),      // 19: kith.v1.SearchPartRequest
 	(*SearchPartResponse)(nil),     // 20: kith.v1.SearchPartResponse
-	(*SearchEffort)(nil),           // 21: kith.v1.SearchEffort
+	(*SearchCost)(nil),             // 21: kith.v1.SearchCost
 	(*SearchThreadsRequest)(nil),   // 22: kith.v1.SearchThreadsRequest
 	(*SearchThreadsResponse)(nil),  // 23: kith.v1.SearchThreadsResponse
 	(*SearchTitleRequest)(nil),     // 24: kith.v1.SearchTitleRequest
@@ -1990,11 +1991,11 @@ var file_actors_feature_search_search_proto_goTypes = []any{
 	(Conversation_Type)(0),         // 30: kith.v1.Conversation.Type
 }
 var file_actors_feature_search_search_proto_depIdxs = []int32{
-	0,  // 0: kith.v1.Sought.kind:type_name -> kith.v1.Sought.Kind
-	1,  // 1: kith.v1.SearchMessagesRequest.sought:type_name -> kith.v1.Sought
-	1,  // 2: kith.v1.SearchWithinRequest.sought:type_name -> kith.v1.Sought
+	0,  // 0: kith.v1.SearchFilter.kind:type_name -> kith.v1.SearchFilter.Kind
+	1,  // 1: kith.v1.SearchMessagesRequest.filter:type_name -> kith.v1.SearchFilter
+	1,  // 2: kith.v1.SearchWithinRequest.filter:type_name -> kith.v1.SearchFilter
 	5,  // 3: kith.v1.SearchMessagesResponse.found:type_name -> kith.v1.FoundMessage
-	0,  // 4: kith.v1.FoundMessage.kind:type_name -> kith.v1.Sought.Kind
+	0,  // 4: kith.v1.FoundMessage.kind:type_name -> kith.v1.SearchFilter.Kind
 	6,  // 5: kith.v1.FoundMessage.words:type_name -> kith.v1.FoundWord
 	29, // 6: kith.v1.SearchNamesResponse.people:type_name -> kith.v1.PersonItem
 	9,  // 7: kith.v1.SearchNamesResponse.conversations:type_name -> kith.v1.FoundConversation
@@ -2002,11 +2003,11 @@ var file_actors_feature_search_search_proto_depIdxs = []int32{
 	29, // 9: kith.v1.SearchMembersResponse.people:type_name -> kith.v1.PersonItem
 	14, // 10: kith.v1.FrequentResponse.people:type_name -> kith.v1.FrequentDialog
 	14, // 11: kith.v1.FrequentResponse.groups:type_name -> kith.v1.FrequentDialog
-	1,  // 12: kith.v1.SearchPartRequest.sought:type_name -> kith.v1.Sought
-	21, // 13: kith.v1.SearchPartRequest.most:type_name -> kith.v1.SearchEffort
+	1,  // 12: kith.v1.SearchPartRequest.filter:type_name -> kith.v1.SearchFilter
+	21, // 13: kith.v1.SearchPartRequest.max:type_name -> kith.v1.SearchCost
 	5,  // 14: kith.v1.SearchPartResponse.found:type_name -> kith.v1.FoundMessage
 	5,  // 15: kith.v1.SearchPartResponse.stopped:type_name -> kith.v1.FoundMessage
-	21, // 16: kith.v1.SearchPartResponse.effort:type_name -> kith.v1.SearchEffort
+	21, // 16: kith.v1.SearchPartResponse.cost:type_name -> kith.v1.SearchCost
 	2,  // 17: kith.v1.Search.Messages:input_type -> kith.v1.SearchMessagesRequest
 	3,  // 18: kith.v1.Search.Within:input_type -> kith.v1.SearchWithinRequest
 	7,  // 19: kith.v1.Search.Names:input_type -> kith.v1.SearchNamesRequest

@@ -3,11 +3,11 @@
 
 package pb
 
-func (m *Sought) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Sought) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Sought) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Sought) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Sought) CloneVT() *Sought                             { return ProtoClone(m).(*Sought) }
+func (m *SearchFilter) SizeVT() int                                  { return ProtoSize(m) }
+func (m *SearchFilter) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *SearchFilter) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *SearchFilter) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *SearchFilter) CloneVT() *SearchFilter                       { return ProtoClone(m).(*SearchFilter) }
 
 func (m *SearchMessagesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SearchMessagesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -181,11 +181,11 @@ func (m *SearchPartResponse) CloneVT() *SearchPartResponse {
 	return ProtoClone(m).(*SearchPartResponse)
 }
 
-func (m *SearchEffort) SizeVT() int                                  { return ProtoSize(m) }
-func (m *SearchEffort) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *SearchEffort) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *SearchEffort) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *SearchEffort) CloneVT() *SearchEffort                       { return ProtoClone(m).(*SearchEffort) }
+func (m *SearchCost) SizeVT() int                                  { return ProtoSize(m) }
+func (m *SearchCost) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *SearchCost) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *SearchCost) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *SearchCost) CloneVT() *SearchCost                         { return ProtoClone(m).(*SearchCost) }
 
 func (m *SearchThreadsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SearchThreadsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

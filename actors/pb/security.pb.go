@@ -21,24 +21,24 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Credential_Way int32
+type Credential_Method int32
 
 const (
-	Credential_WAY_UNSPECIFIED Credential_Way = 0
-	Credential_MAIL            Credential_Way = 1 // A code that is sent to an address.
-	Credential_PHONE           Credential_Way = 2 // A code that is sent to a number, or a call.
-	Credential_PASSWORD        Credential_Way = 3
-	Credential_PASSKEY         Credential_Way = 4
-	Credential_PROVIDER        Credential_Way = 5 // An account of another service (OpenID Connect).
-	Credential_OTHER_DEVICE    Credential_Way = 6 // A device that is signed in has approved a link.
-	Credential_SECOND_PASSWORD Credential_Way = 7 // It is asked for after all other ways except a passkey.
-	Credential_RECOVERY_MAIL   Credential_Way = 8 // A code to this address removes the second password. It signs nobody in.
+	Credential_METHOD_UNSPECIFIED Credential_Method = 0
+	Credential_MAIL               Credential_Method = 1 // A code that is sent to an address.
+	Credential_PHONE              Credential_Method = 2 // A code that is sent to a number, or a call.
+	Credential_PASSWORD           Credential_Method = 3
+	Credential_PASSKEY            Credential_Method = 4
+	Credential_PROVIDER           Credential_Method = 5 // An account of another service (OpenID Connect).
+	Credential_OTHER_DEVICE       Credential_Method = 6 // A device that is signed in has approved a link.
+	Credential_SECOND_PASSWORD    Credential_Method = 7 // It is asked for after all other ways except a passkey.
+	Credential_RECOVERY_MAIL      Credential_Method = 8 // A code to this address removes the second password. It signs nobody in.
 )
 
-// Enum value maps for Credential_Way.
+// Enum value maps for Credential_Method.
 var (
-	Credential_Way_name = map[int32]string{
-		0: "WAY_UNSPECIFIED",
+	Credential_Method_name = map[int32]string{
+		0: "METHOD_UNSPECIFIED",
 		1: "MAIL",
 		2: "PHONE",
 		3: "PASSWORD",
@@ -48,43 +48,43 @@ var (
 		7: "SECOND_PASSWORD",
 		8: "RECOVERY_MAIL",
 	}
-	Credential_Way_value = map[string]int32{
-		"WAY_UNSPECIFIED": 0,
-		"MAIL":            1,
-		"PHONE":           2,
-		"PASSWORD":        3,
-		"PASSKEY":         4,
-		"PROVIDER":        5,
-		"OTHER_DEVICE":    6,
-		"SECOND_PASSWORD": 7,
-		"RECOVERY_MAIL":   8,
+	Credential_Method_value = map[string]int32{
+		"METHOD_UNSPECIFIED": 0,
+		"MAIL":               1,
+		"PHONE":              2,
+		"PASSWORD":           3,
+		"PASSKEY":            4,
+		"PROVIDER":           5,
+		"OTHER_DEVICE":       6,
+		"SECOND_PASSWORD":    7,
+		"RECOVERY_MAIL":      8,
 	}
 )
 
-func (x Credential_Way) Enum() *Credential_Way {
-	p := new(Credential_Way)
+func (x Credential_Method) Enum() *Credential_Method {
+	p := new(Credential_Method)
 	*p = x
 	return p
 }
 
-func (x Credential_Way) String() string {
+func (x Credential_Method) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Credential_Way) Descriptor() protoreflect.EnumDescriptor {
+func (Credential_Method) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_user_security_proto_enumTypes[0].Descriptor()
 }
 
-func (Credential_Way) Type() protoreflect.EnumType {
+func (Credential_Method) Type() protoreflect.EnumType {
 	return &file_actors_user_security_proto_enumTypes[0]
 }
 
-func (x Credential_Way) Number() protoreflect.EnumNumber {
+func (x Credential_Method) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Credential_Way.Descriptor instead.
-func (Credential_Way) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use Credential_Method.Descriptor instead.
+func (Credential_Method) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_security_proto_rawDescGZIP(), []int{0, 0}
 }
 
@@ -104,9 +104,9 @@ const (
 	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // detail: the reason.
 	SecurityEntry_REINSTATED          SecurityEntry_What = 11
 	SecurityEntry_CREDENTIAL_REPLACED SecurityEntry_What = 12
-	SecurityEntry_TAKE_BACK_BEGUN     SecurityEntry_What = 14 // It has to wait.
-	SecurityEntry_TAKE_BACK_STOPPED   SecurityEntry_What = 15
-	SecurityEntry_TAKEN_BACK          SecurityEntry_What = 16
+	SecurityEntry_RECLAIM_STARTED     SecurityEntry_What = 14 // It has to wait.
+	SecurityEntry_RECLAIM_STOPPED     SecurityEntry_What = 15
+	SecurityEntry_RECLAIMED           SecurityEntry_What = 16
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
 	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key has read the record of their questions to assistants in this hour.
 )
@@ -127,9 +127,9 @@ var (
 		10: "SUSPENDED",
 		11: "REINSTATED",
 		12: "CREDENTIAL_REPLACED",
-		14: "TAKE_BACK_BEGUN",
-		15: "TAKE_BACK_STOPPED",
-		16: "TAKEN_BACK",
+		14: "RECLAIM_STARTED",
+		15: "RECLAIM_STOPPED",
+		16: "RECLAIMED",
 		20: "AGE_CORRECTED",
 		21: "QUESTIONS_AUDITED",
 	}
@@ -147,9 +147,9 @@ var (
 		"SUSPENDED":           10,
 		"REINSTATED":          11,
 		"CREDENTIAL_REPLACED": 12,
-		"TAKE_BACK_BEGUN":     14,
-		"TAKE_BACK_STOPPED":   15,
-		"TAKEN_BACK":          16,
+		"RECLAIM_STARTED":     14,
+		"RECLAIM_STOPPED":     15,
+		"RECLAIMED":           16,
 		"AGE_CORRECTED":       20,
 		"QUESTIONS_AUDITED":   21,
 	}
@@ -182,25 +182,25 @@ func (SecurityEntry_What) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_security_proto_rawDescGZIP(), []int{2, 0}
 }
 
-// A Doubt is a reason why a sign-in is unusual.
-type SecurityEntry_Doubt int32
+// A Risk is a reason why a sign-in is unusual.
+type SecurityEntry_Risk int32
 
 const (
-	SecurityEntry_DOUBT_UNSPECIFIED  SecurityEntry_Doubt = 0
-	SecurityEntry_NEW_DEVICE         SecurityEntry_Doubt = 1
-	SecurityEntry_NEW_NETWORK        SecurityEntry_Doubt = 2
-	SecurityEntry_AFTER_WRONG_TRIES  SecurityEntry_Doubt = 3
-	SecurityEntry_AFTER_LONG_ABSENCE SecurityEntry_Doubt = 4
-	SecurityEntry_MANY_AT_ONCE       SecurityEntry_Doubt = 5
-	SecurityEntry_IMPOSSIBLE_TRAVEL  SecurityEntry_Doubt = 6 // No plane would have got there since an earlier sign-in.
-	SecurityEntry_DATA_CENTRE        SecurityEntry_Doubt = 7 // The address belongs to rented servers, a VPN or Tor.
-	SecurityEntry_NEW_SIM_CARD       SecurityEntry_Doubt = 8 // The carrier says that the number has lately moved to another card.
+	SecurityEntry_RISK_UNSPECIFIED   SecurityEntry_Risk = 0
+	SecurityEntry_NEW_DEVICE         SecurityEntry_Risk = 1
+	SecurityEntry_NEW_NETWORK        SecurityEntry_Risk = 2
+	SecurityEntry_AFTER_WRONG_TRIES  SecurityEntry_Risk = 3
+	SecurityEntry_AFTER_LONG_ABSENCE SecurityEntry_Risk = 4
+	SecurityEntry_MANY_AT_ONCE       SecurityEntry_Risk = 5
+	SecurityEntry_IMPOSSIBLE_TRAVEL  SecurityEntry_Risk = 6 // No plane would have got there since an earlier sign-in.
+	SecurityEntry_DATA_CENTRE        SecurityEntry_Risk = 7 // The address belongs to rented servers, a VPN or Tor.
+	SecurityEntry_NEW_SIM_CARD       SecurityEntry_Risk = 8 // The carrier says that the number has lately moved to another card.
 )
 
-// Enum value maps for SecurityEntry_Doubt.
+// Enum value maps for SecurityEntry_Risk.
 var (
-	SecurityEntry_Doubt_name = map[int32]string{
-		0: "DOUBT_UNSPECIFIED",
+	SecurityEntry_Risk_name = map[int32]string{
+		0: "RISK_UNSPECIFIED",
 		1: "NEW_DEVICE",
 		2: "NEW_NETWORK",
 		3: "AFTER_WRONG_TRIES",
@@ -210,8 +210,8 @@ var (
 		7: "DATA_CENTRE",
 		8: "NEW_SIM_CARD",
 	}
-	SecurityEntry_Doubt_value = map[string]int32{
-		"DOUBT_UNSPECIFIED":  0,
+	SecurityEntry_Risk_value = map[string]int32{
+		"RISK_UNSPECIFIED":   0,
 		"NEW_DEVICE":         1,
 		"NEW_NETWORK":        2,
 		"AFTER_WRONG_TRIES":  3,
@@ -223,37 +223,37 @@ var (
 	}
 )
 
-func (x SecurityEntry_Doubt) Enum() *SecurityEntry_Doubt {
-	p := new(SecurityEntry_Doubt)
+func (x SecurityEntry_Risk) Enum() *SecurityEntry_Risk {
+	p := new(SecurityEntry_Risk)
 	*p = x
 	return p
 }
 
-func (x SecurityEntry_Doubt) String() string {
+func (x SecurityEntry_Risk) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (SecurityEntry_Doubt) Descriptor() protoreflect.EnumDescriptor {
+func (SecurityEntry_Risk) Descriptor() protoreflect.EnumDescriptor {
 	return file_actors_user_security_proto_enumTypes[2].Descriptor()
 }
 
-func (SecurityEntry_Doubt) Type() protoreflect.EnumType {
+func (SecurityEntry_Risk) Type() protoreflect.EnumType {
 	return &file_actors_user_security_proto_enumTypes[2]
 }
 
-func (x SecurityEntry_Doubt) Number() protoreflect.EnumNumber {
+func (x SecurityEntry_Risk) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use SecurityEntry_Doubt.Descriptor instead.
-func (SecurityEntry_Doubt) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use SecurityEntry_Risk.Descriptor instead.
+func (SecurityEntry_Risk) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_security_proto_rawDescGZIP(), []int{2, 1}
 }
 
 // A Credential is something with which a person proves who they are.
 type Credential struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Way   Credential_Way         `protobuf:"varint,1,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Method Credential_Method      `protobuf:"varint,1,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
 	// What identifies it: a keyed hash of the address, the number, the subject or the id of a passkey,
 	// or random text for a password.
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
@@ -297,11 +297,11 @@ func (*Credential) Descriptor() ([]byte, []int) {
 	return file_actors_user_security_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Credential) GetWay() Credential_Way {
+func (x *Credential) GetMethod() Credential_Method {
 	if x != nil {
-		return x.Way
+		return x.Method
 	}
-	return Credential_WAY_UNSPECIFIED
+	return Credential_METHOD_UNSPECIFIED
 }
 
 func (x *Credential) GetName() string {
@@ -365,15 +365,15 @@ type OwnCredentials struct {
 	NumberOnly bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
 	SignedIn   bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
 	// When they have removed their phone number without a code for it, in Unix milliseconds.
-	NumberRemovedAt   int64  `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
-	LockedAt          int64  `protobuf:"varint,7,opt,name=locked_at,json=lockedAt,proto3" json:"locked_at,omitempty"` // When a second password came where there was none, in Unix milliseconds like the others.
-	LockedBy          string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device.
-	TakenBackAt       int64  `protobuf:"varint,9,opt,name=taken_back_at,json=takenBackAt,proto3" json:"taken_back_at,omitempty"`
-	TakeBackStoppedAt int64  `protobuf:"varint,10,opt,name=take_back_stopped_at,json=takeBackStoppedAt,proto3" json:"take_back_stopped_at,omitempty"`
-	GuardsFrom        int64  `protobuf:"varint,11,opt,name=guards_from,json=guardsFrom,proto3" json:"guards_from,omitempty"`     // When that second password begins to stop the anchor.
-	TakenBackBy       string `protobuf:"bytes,12,opt,name=taken_back_by,json=takenBackBy,proto3" json:"taken_back_by,omitempty"` // The device.
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	NumberRemovedAt  int64  `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
+	LockedAt         int64  `protobuf:"varint,7,opt,name=locked_at,json=lockedAt,proto3" json:"locked_at,omitempty"` // When a second password came where there was none, in Unix milliseconds like the others.
+	LockedBy         string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device.
+	ReclaimedAt      int64  `protobuf:"varint,9,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"`
+	ReclaimStoppedAt int64  `protobuf:"varint,10,opt,name=reclaim_stopped_at,json=reclaimStoppedAt,proto3" json:"reclaim_stopped_at,omitempty"`
+	GuardsFrom       int64  `protobuf:"varint,11,opt,name=guards_from,json=guardsFrom,proto3" json:"guards_from,omitempty"`   // When that second password begins to stop the anchor.
+	ReclaimedBy      string `protobuf:"bytes,12,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"` // The device.
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OwnCredentials) Reset() {
@@ -462,16 +462,16 @@ func (x *OwnCredentials) GetLockedBy() string {
 	return ""
 }
 
-func (x *OwnCredentials) GetTakenBackAt() int64 {
+func (x *OwnCredentials) GetReclaimedAt() int64 {
 	if x != nil {
-		return x.TakenBackAt
+		return x.ReclaimedAt
 	}
 	return 0
 }
 
-func (x *OwnCredentials) GetTakeBackStoppedAt() int64 {
+func (x *OwnCredentials) GetReclaimStoppedAt() int64 {
 	if x != nil {
-		return x.TakeBackStoppedAt
+		return x.ReclaimStoppedAt
 	}
 	return 0
 }
@@ -483,9 +483,9 @@ func (x *OwnCredentials) GetGuardsFrom() int64 {
 	return 0
 }
 
-func (x *OwnCredentials) GetTakenBackBy() string {
+func (x *OwnCredentials) GetReclaimedBy() string {
 	if x != nil {
-		return x.TakenBackBy
+		return x.ReclaimedBy
 	}
 	return ""
 }
@@ -497,9 +497,9 @@ type SecurityEntry struct {
 	What          SecurityEntry_What     `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.SecurityEntry_What" json:"what,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Detail        string                 `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
-	Way           Credential_Way         `protobuf:"varint,4,opt,name=way,proto3,enum=kith.v1.Credential_Way" json:"way,omitempty"`
+	Method        Credential_Method      `protobuf:"varint,4,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
 	Network       string                 `protobuf:"bytes,5,opt,name=network,proto3" json:"network,omitempty"` // Of a sign-in, without the end of the address: "203.0.113.0/24".
-	Doubts        []SecurityEntry_Doubt  `protobuf:"varint,6,rep,packed,name=doubts,proto3,enum=kith.v1.SecurityEntry_Doubt" json:"doubts,omitempty"`
+	Risks         []SecurityEntry_Risk   `protobuf:"varint,6,rep,packed,name=risks,proto3,enum=kith.v1.SecurityEntry_Risk" json:"risks,omitempty"`
 	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"` // The name of the key that has done it, if one has.
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                            // Where the network is, if the server knows: "Leeds, GB".
 	unknownFields protoimpl.UnknownFields
@@ -557,11 +557,11 @@ func (x *SecurityEntry) GetDetail() string {
 	return ""
 }
 
-func (x *SecurityEntry) GetWay() Credential_Way {
+func (x *SecurityEntry) GetMethod() Credential_Method {
 	if x != nil {
-		return x.Way
+		return x.Method
 	}
-	return Credential_WAY_UNSPECIFIED
+	return Credential_METHOD_UNSPECIFIED
 }
 
 func (x *SecurityEntry) GetNetwork() string {
@@ -571,9 +571,9 @@ func (x *SecurityEntry) GetNetwork() string {
 	return ""
 }
 
-func (x *SecurityEntry) GetDoubts() []SecurityEntry_Doubt {
+func (x *SecurityEntry) GetRisks() []SecurityEntry_Risk {
 	if x != nil {
-		return x.Doubts
+		return x.Risks
 	}
 	return nil
 }
@@ -596,19 +596,19 @@ var File_actors_user_security_proto protoreflect.FileDescriptor
 
 const file_actors_user_security_proto_rawDesc = "" +
 	"\n" +
-	"\x1aactors/user/security.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8a\x03\n" +
+	"\x1aactors/user/security.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x99\x03\n" +
 	"\n" +
-	"Credential\x12)\n" +
-	"\x03way\x18\x01 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x18\n" +
+	"Credential\x122\n" +
+	"\x06method\x18\x01 \x01(\x0e2\x1a.kith.v1.Credential.MethodR\x06method\x12\x18\n" +
 	"\x04name\x18\x02 \x01(\tB\x04\xb0\xb5\x18\x01R\x04name\x12\x14\n" +
 	"\x05label\x18\x03 \x01(\tR\x05label\x12\x19\n" +
 	"\badded_at\x18\x04 \x01(\x03R\aaddedAt\x12 \n" +
 	"\bverifier\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\bverifier\x12\x18\n" +
 	"\x04uses\x18\x06 \x01(\rB\x04\xb0\xb5\x18\x01R\x04uses\x12\x14\n" +
 	"\x02id\x18\a \x01(\rB\x04\xb0\xb5\x18\x01R\x02id\x12\x1f\n" +
-	"\badded_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\aaddedBy\"\x92\x01\n" +
-	"\x03Way\x12\x13\n" +
-	"\x0fWAY_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\badded_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\aaddedBy\"\x98\x01\n" +
+	"\x06Method\x12\x16\n" +
+	"\x12METHOD_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04MAIL\x10\x01\x12\t\n" +
 	"\x05PHONE\x10\x02\x12\f\n" +
 	"\bPASSWORD\x10\x03\x12\v\n" +
@@ -616,7 +616,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\xaa\x04\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xa5\x04\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
@@ -626,23 +626,23 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\tsigned_in\x18\x05 \x01(\bR\bsignedIn\x12*\n" +
 	"\x11number_removed_at\x18\x06 \x01(\x03R\x0fnumberRemovedAt\x12\x1b\n" +
 	"\tlocked_at\x18\a \x01(\x03R\blockedAt\x12!\n" +
-	"\tlocked_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\blockedBy\x12\"\n" +
-	"\rtaken_back_at\x18\t \x01(\x03R\vtakenBackAt\x12/\n" +
-	"\x14take_back_stopped_at\x18\n" +
-	" \x01(\x03R\x11takeBackStoppedAt\x12\x1f\n" +
+	"\tlocked_by\x18\b \x01(\tB\x04\xb0\xb5\x18\x01R\blockedBy\x12!\n" +
+	"\freclaimed_at\x18\t \x01(\x03R\vreclaimedAt\x12,\n" +
+	"\x12reclaim_stopped_at\x18\n" +
+	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
-	"guardsFrom\x12(\n" +
-	"\rtaken_back_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vtakenBackBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xa0\a\n" +
+	"guardsFrom\x12'\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xa0\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\x12)\n" +
-	"\x03way\x18\x04 \x01(\x0e2\x17.kith.v1.Credential.WayR\x03way\x12\x18\n" +
-	"\anetwork\x18\x05 \x01(\tR\anetwork\x124\n" +
-	"\x06doubts\x18\x06 \x03(\x0e2\x1c.kith.v1.SecurityEntry.DoubtR\x06doubts\x12\x1d\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x122\n" +
+	"\x06method\x18\x04 \x01(\x0e2\x1a.kith.v1.Credential.MethodR\x06method\x12\x18\n" +
+	"\anetwork\x18\x05 \x01(\tR\anetwork\x121\n" +
+	"\x05risks\x18\x06 \x03(\x0e2\x1b.kith.v1.SecurityEntry.RiskR\x05risks\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xe8\x02\n" +
+	"\x04city\x18\b \x01(\tR\x04city\"\xe5\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -660,14 +660,13 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\n" +
 	"REINSTATED\x10\v\x12\x17\n" +
 	"\x13CREDENTIAL_REPLACED\x10\f\x12\x13\n" +
-	"\x0fTAKE_BACK_BEGUN\x10\x0e\x12\x15\n" +
-	"\x11TAKE_BACK_STOPPED\x10\x0f\x12\x0e\n" +
-	"\n" +
-	"TAKEN_BACK\x10\x10\x12\x11\n" +
+	"\x0fRECLAIM_STARTED\x10\x0e\x12\x13\n" +
+	"\x0fRECLAIM_STOPPED\x10\x0f\x12\r\n" +
+	"\tRECLAIMED\x10\x10\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\x12\x15\n" +
-	"\x11QUESTIONS_AUDITED\x10\x15\"\x04\b\r\x10\r\"\xba\x01\n" +
-	"\x05Doubt\x12\x15\n" +
-	"\x11DOUBT_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\x11QUESTIONS_AUDITED\x10\x15\"\x04\b\r\x10\r\"\xb8\x01\n" +
+	"\x04Risk\x12\x14\n" +
+	"\x10RISK_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
 	"NEW_DEVICE\x10\x01\x12\x0f\n" +
 	"\vNEW_NETWORK\x10\x02\x12\x15\n" +
@@ -676,7 +675,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:`\x9a\xb5\x18\\\b\x91\x02\x1a/to show them what has happened to their account*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x11security_log_lifeB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fNEW_SIM_CARD\x10\b:_\x9a\xb5\x18[\b\x91\x02\x1a/to show them what has happened to their account*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_security_proto_rawDescOnce sync.Once
@@ -693,19 +692,19 @@ func file_actors_user_security_proto_rawDescGZIP() []byte {
 var file_actors_user_security_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_actors_user_security_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_actors_user_security_proto_goTypes = []any{
-	(Credential_Way)(0),      // 0: kith.v1.Credential.Way
-	(SecurityEntry_What)(0),  // 1: kith.v1.SecurityEntry.What
-	(SecurityEntry_Doubt)(0), // 2: kith.v1.SecurityEntry.Doubt
-	(*Credential)(nil),       // 3: kith.v1.Credential
-	(*OwnCredentials)(nil),   // 4: kith.v1.OwnCredentials
-	(*SecurityEntry)(nil),    // 5: kith.v1.SecurityEntry
+	(Credential_Method)(0),  // 0: kith.v1.Credential.Method
+	(SecurityEntry_What)(0), // 1: kith.v1.SecurityEntry.What
+	(SecurityEntry_Risk)(0), // 2: kith.v1.SecurityEntry.Risk
+	(*Credential)(nil),      // 3: kith.v1.Credential
+	(*OwnCredentials)(nil),  // 4: kith.v1.OwnCredentials
+	(*SecurityEntry)(nil),   // 5: kith.v1.SecurityEntry
 }
 var file_actors_user_security_proto_depIdxs = []int32{
-	0, // 0: kith.v1.Credential.way:type_name -> kith.v1.Credential.Way
+	0, // 0: kith.v1.Credential.method:type_name -> kith.v1.Credential.Method
 	3, // 1: kith.v1.OwnCredentials.credentials:type_name -> kith.v1.Credential
 	1, // 2: kith.v1.SecurityEntry.what:type_name -> kith.v1.SecurityEntry.What
-	0, // 3: kith.v1.SecurityEntry.way:type_name -> kith.v1.Credential.Way
-	2, // 4: kith.v1.SecurityEntry.doubts:type_name -> kith.v1.SecurityEntry.Doubt
+	0, // 3: kith.v1.SecurityEntry.method:type_name -> kith.v1.Credential.Method
+	2, // 4: kith.v1.SecurityEntry.risks:type_name -> kith.v1.SecurityEntry.Risk
 	5, // [5:5] is the sub-list for method output_type
 	5, // [5:5] is the sub-list for method input_type
 	5, // [5:5] is the sub-list for extension type_name

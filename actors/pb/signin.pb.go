@@ -231,27 +231,27 @@ func (x *Tokens) GetRefreshToken() string {
 	return ""
 }
 
-type SignInWaysRequest struct {
+type SignInMethodsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SignInWaysRequest) Reset() {
-	*x = SignInWaysRequest{}
+func (x *SignInMethodsRequest) Reset() {
+	*x = SignInMethodsRequest{}
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SignInWaysRequest) String() string {
+func (x *SignInMethodsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SignInWaysRequest) ProtoMessage() {}
+func (*SignInMethodsRequest) ProtoMessage() {}
 
-func (x *SignInWaysRequest) ProtoReflect() protoreflect.Message {
+func (x *SignInMethodsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -263,19 +263,19 @@ func (x *SignInWaysRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SignInWaysRequest.ProtoReflect.Descriptor instead.
-func (*SignInWaysRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SignInMethodsRequest.ProtoReflect.Descriptor instead.
+func (*SignInMethodsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *SignInWaysRequest) GetTenant() string {
+func (x *SignInMethodsRequest) GetTenant() string {
 	if x != nil {
 		return x.Tenant
 	}
 	return ""
 }
 
-type SignInWaysResponse struct {
+type SignInMethodsResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Mail           bool                   `protobuf:"varint,1,opt,name=mail,proto3" json:"mail,omitempty"`
 	Sms            bool                   `protobuf:"varint,2,opt,name=sms,proto3" json:"sms,omitempty"`
@@ -289,20 +289,20 @@ type SignInWaysResponse struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *SignInWaysResponse) Reset() {
-	*x = SignInWaysResponse{}
+func (x *SignInMethodsResponse) Reset() {
+	*x = SignInMethodsResponse{}
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SignInWaysResponse) String() string {
+func (x *SignInMethodsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SignInWaysResponse) ProtoMessage() {}
+func (*SignInMethodsResponse) ProtoMessage() {}
 
-func (x *SignInWaysResponse) ProtoReflect() protoreflect.Message {
+func (x *SignInMethodsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_signin_signin_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -314,61 +314,61 @@ func (x *SignInWaysResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SignInWaysResponse.ProtoReflect.Descriptor instead.
-func (*SignInWaysResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SignInMethodsResponse.ProtoReflect.Descriptor instead.
+func (*SignInMethodsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_signin_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *SignInWaysResponse) GetMail() bool {
+func (x *SignInMethodsResponse) GetMail() bool {
 	if x != nil {
 		return x.Mail
 	}
 	return false
 }
 
-func (x *SignInWaysResponse) GetSms() bool {
+func (x *SignInMethodsResponse) GetSms() bool {
 	if x != nil {
 		return x.Sms
 	}
 	return false
 }
 
-func (x *SignInWaysResponse) GetCall() bool {
+func (x *SignInMethodsResponse) GetCall() bool {
 	if x != nil {
 		return x.Call
 	}
 	return false
 }
 
-func (x *SignInWaysResponse) GetPasskeys() bool {
+func (x *SignInMethodsResponse) GetPasskeys() bool {
 	if x != nil {
 		return x.Passkeys
 	}
 	return false
 }
 
-func (x *SignInWaysResponse) GetPasswordSignUp() bool {
+func (x *SignInMethodsResponse) GetPasswordSignUp() bool {
 	if x != nil {
 		return x.PasswordSignUp
 	}
 	return false
 }
 
-func (x *SignInWaysResponse) GetProviders() []*ProviderItem {
+func (x *SignInMethodsResponse) GetProviders() []*ProviderItem {
 	if x != nil {
 		return x.Providers
 	}
 	return nil
 }
 
-func (x *SignInWaysResponse) GetUrl() string {
+func (x *SignInMethodsResponse) GetUrl() string {
 	if x != nil {
 		return x.Url
 	}
 	return ""
 }
 
-func (x *SignInWaysResponse) GetCodes() string {
+func (x *SignInMethodsResponse) GetCodes() string {
 	if x != nil {
 		return x.Codes
 	}
@@ -508,7 +508,7 @@ type SendCodeResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Challenge string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"`
 	ExpiresIn uint32                 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds.
-	AgainIn   uint32                 `protobuf:"varint,3,opt,name=again_in,json=againIn,proto3" json:"again_in,omitempty"`       // Seconds until this device can have another code.
+	RetryIn   uint32                 `protobuf:"varint,3,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`       // Seconds until this device can have another code.
 	Caller    string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                         // How the calling number begins.
 	// Too many codes were asked for today. This one has 16 digits, and is never a call. It may have been sent
 	// up to six hours ago.
@@ -561,9 +561,9 @@ func (x *SendCodeResponse) GetExpiresIn() uint32 {
 	return 0
 }
 
-func (x *SendCodeResponse) GetAgainIn() uint32 {
+func (x *SendCodeResponse) GetRetryIn() uint32 {
 	if x != nil {
-		return x.AgainIn
+		return x.RetryIn
 	}
 	return 0
 }
@@ -892,12 +892,12 @@ type FinishSignInRequest struct {
 	// Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
 	// has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
 	// that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
-	// wait, the rest waits with it: see take_back in Credentials.List.
-	TakeBack     bool `protobuf:"varint,7,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"`
+	// wait, the rest waits with it: see reclaim in Credentials.List.
+	Reclaim      bool `protobuf:"varint,7,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
 	IgnoreFormer bool `protobuf:"varint,8,opt,name=ignore_former,json=ignoreFormer,proto3" json:"ignore_former,omitempty"` // Leave the accounts alone that the name has left.
-	// With take_back, for an app that is signed in: its user. A proof that does not lead to them is then refused.
+	// With reclaim, for an app that is signed in: its user. A proof that does not lead to them is then refused.
 	UserId string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// With take_back: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
+	// With reclaim: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
 	// that got the name first.
 	AddedAt       int64 `protobuf:"varint,10,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -976,9 +976,9 @@ func (x *FinishSignInRequest) GetRequestId() string {
 	return ""
 }
 
-func (x *FinishSignInRequest) GetTakeBack() bool {
+func (x *FinishSignInRequest) GetReclaim() bool {
 	if x != nil {
-		return x.TakeBack
+		return x.Reclaim
 	}
 	return false
 }
@@ -1125,7 +1125,7 @@ type FinishSignInResponse_Link struct {
 }
 
 type FinishSignInResponse_Former struct {
-	// What was proved is the anchor of an account that it has left. Repeat the call with take_back or ignore_former.
+	// What was proved is the anchor of an account that it has left. Repeat the call with reclaim or ignore_former.
 	Former *FormerOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
 }
 
@@ -1140,7 +1140,7 @@ func (*FinishSignInResponse_Former) isFinishSignInResponse_Next() {}
 type FormerOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accounts      []*FormerOffer_Account `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`                              // Those that it can take back, by added_at. Later ones may be a thief's.
-	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. ignore_former opens that instead of a new one, and take_back takes it from there.
+	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. ignore_former opens that instead of a new one, and reclaim takes it from there.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1193,10 +1193,10 @@ type SecondFactor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ticket        string                 `protobuf:"bytes,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	Hint          string                 `protobuf:"bytes,2,opt,name=hint,proto3" json:"hint,omitempty"`
-	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`                  // The label of the recovery address, if there is one.
-	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                   // The account has one.
-	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`    // As in ResetSignInResponse.
-	TakeBack      bool                   `protobuf:"varint,6,opt,name=take_back,json=takeBack,proto3" json:"take_back,omitempty"` // The second password is new, and may be a thief's. The same call with take_back removes it.
+	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`               // The label of the recovery address, if there is one.
+	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                // The account has one.
+	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // As in ResetSignInResponse.
+	Reclaim       bool                   `protobuf:"varint,6,opt,name=reclaim,proto3" json:"reclaim,omitempty"`                // The second password is new, and may be a thief's. The same call with reclaim removes it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1266,9 +1266,9 @@ func (x *SecondFactor) GetResetAt() int64 {
 	return 0
 }
 
-func (x *SecondFactor) GetTakeBack() bool {
+func (x *SecondFactor) GetReclaim() bool {
 	if x != nil {
-		return x.TakeBack
+		return x.Reclaim
 	}
 	return false
 }
@@ -1563,10 +1563,10 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\faccess_token\x18\x02 \x01(\tR\vaccessToken\x12\x1d\n" +
 	"\n" +
 	"expires_in\x18\x03 \x01(\rR\texpiresIn\x12#\n" +
-	"\rrefresh_token\x18\x04 \x01(\tR\frefreshToken\"+\n" +
-	"\x11SignInWaysRequest\x12\x16\n" +
-	"\x06tenant\x18\x01 \x01(\tR\x06tenant\"\xf1\x01\n" +
-	"\x12SignInWaysResponse\x12\x12\n" +
+	"\rrefresh_token\x18\x04 \x01(\tR\frefreshToken\".\n" +
+	"\x14SignInMethodsRequest\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\"\xf4\x01\n" +
+	"\x15SignInMethodsResponse\x12\x12\n" +
 	"\x04mail\x18\x01 \x01(\bR\x04mail\x12\x10\n" +
 	"\x03sms\x18\x02 \x01(\bR\x03sms\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\bR\x04call\x12\x1a\n" +
@@ -1588,7 +1588,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x1d\n" +
 	"\n" +
 	"expires_in\x18\x02 \x01(\rR\texpiresIn\x12\x19\n" +
-	"\bagain_in\x18\x03 \x01(\rR\aagainIn\x12\x16\n" +
+	"\bretry_in\x18\x03 \x01(\rR\aretryIn\x12\x16\n" +
 	"\x06caller\x18\x04 \x01(\tR\x06caller\x12\x1b\n" +
 	"\tlong_code\x18\x05 \x01(\bR\blongCode\"N\n" +
 	"\x11UsePasskeyRequest\x129\n" +
@@ -1606,7 +1606,7 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\x0eUseLinkRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\"/\n" +
 	"\x0fUseLinkResponse\x12\x1c\n" +
-	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xd4\x02\n" +
+	"\tchallenge\x18\x01 \x01(\tR\tchallenge\"\xd1\x02\n" +
 	"\x13FinishSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12$\n" +
 	"\x05proof\x18\x02 \x01(\v2\x0e.kith.v1.ProofR\x05proof\x12\x16\n" +
@@ -1614,8 +1614,8 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\asign_up\x18\x04 \x01(\bR\x06signUp\x12\x16\n" +
 	"\x06cookie\x18\x05 \x01(\bR\x06cookie\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x06 \x01(\tR\trequestId\x12\x1b\n" +
-	"\ttake_back\x18\a \x01(\bR\btakeBack\x12#\n" +
+	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
+	"\areclaim\x18\a \x01(\bR\areclaim\x12#\n" +
 	"\rignore_former\x18\b \x01(\bR\fignoreFormer\x12\x17\n" +
 	"\auser_id\x18\t \x01(\tR\x06userId\x12\x19\n" +
 	"\badded_at\x18\n" +
@@ -1633,14 +1633,14 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\rother_account\x18\x02 \x01(\bR\fotherAccount\x1a=\n" +
 	"\aAccount\x12\x19\n" +
 	"\badded_at\x18\x01 \x01(\x03R\aaddedAt\x12\x17\n" +
-	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\"\xa8\x01\n" +
+	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\"\xa5\x01\n" +
 	"\fSecondFactor\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\tR\x06ticket\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12\x1a\n" +
 	"\brecovery\x18\x03 \x01(\tR\brecovery\x12\x18\n" +
 	"\apasskey\x18\x04 \x01(\bR\apasskey\x12\x19\n" +
-	"\breset_at\x18\x05 \x01(\x03R\aresetAt\x12\x1b\n" +
-	"\ttake_back\x18\x06 \x01(\bR\btakeBack\"g\n" +
+	"\breset_at\x18\x05 \x01(\x03R\aresetAt\x12\x18\n" +
+	"\areclaim\x18\x06 \x01(\bR\areclaim\"g\n" +
 	"\x12ResetSignInRequest\x129\n" +
 	"\finstallation\x18\x01 \x01(\v2\x15.kith.v1.InstallationR\finstallation\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\tR\x06ticket\"Q\n" +
@@ -1655,9 +1655,9 @@ const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\rrefresh_token\x18\x03 \x01(\tR\frefreshToken\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\":\n" +
 	"\x0fRefreshResponse\x12'\n" +
-	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensR\x06tokens2\x85\x05\n" +
-	"\x06SignIn\x12N\n" +
-	"\x04Ways\x12\x1a.kith.v1.SignInWaysRequest\x1a\x1b.kith.v1.SignInWaysResponse\"\r\x8a\xb5\x18\x06@\x01`\x01h\x01\x90\x02\x01\x12K\n" +
+	"\x06tokens\x18\x01 \x01(\v2\x0f.kith.v1.TokensR\x06tokens2\x8e\x05\n" +
+	"\x06SignIn\x12W\n" +
+	"\aMethods\x12\x1d.kith.v1.SignInMethodsRequest\x1a\x1e.kith.v1.SignInMethodsResponse\"\r\x8a\xb5\x18\x06@\x01`\x01h\x01\x90\x02\x01\x12K\n" +
 	"\bSendCode\x12\x18.kith.v1.SendCodeRequest\x1a\x19.kith.v1.SendCodeResponse\"\n" +
 	"\x8a\xb5\x18\x06@\x01`\x01h\x01\x12Q\n" +
 	"\n" +
@@ -1688,32 +1688,32 @@ func file_actors_feature_signin_signin_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_signin_signin_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_signin_signin_proto_goTypes = []any{
-	(*Installation)(nil),         // 0: kith.v1.Installation
-	(*Proof)(nil),                // 1: kith.v1.Proof
-	(*Tokens)(nil),               // 2: kith.v1.Tokens
-	(*SignInWaysRequest)(nil),    // 3: kith.v1.SignInWaysRequest
-	(*SignInWaysResponse)(nil),   // 4: kith.v1.SignInWaysResponse
-	(*ProviderItem)(nil),         // 5: kith.v1.ProviderItem
-	(*SendCodeRequest)(nil),      // 6: kith.v1.SendCodeRequest
-	(*SendCodeResponse)(nil),     // 7: kith.v1.SendCodeResponse
-	(*UsePasskeyRequest)(nil),    // 8: kith.v1.UsePasskeyRequest
-	(*UsePasskeyResponse)(nil),   // 9: kith.v1.UsePasskeyResponse
-	(*UseProviderRequest)(nil),   // 10: kith.v1.UseProviderRequest
-	(*UseProviderResponse)(nil),  // 11: kith.v1.UseProviderResponse
-	(*UseLinkRequest)(nil),       // 12: kith.v1.UseLinkRequest
-	(*UseLinkResponse)(nil),      // 13: kith.v1.UseLinkResponse
-	(*FinishSignInRequest)(nil),  // 14: kith.v1.FinishSignInRequest
-	(*FinishSignInResponse)(nil), // 15: kith.v1.FinishSignInResponse
-	(*FormerOffer)(nil),          // 16: kith.v1.FormerOffer
-	(*SecondFactor)(nil),         // 17: kith.v1.SecondFactor
-	(*ResetSignInRequest)(nil),   // 18: kith.v1.ResetSignInRequest
-	(*ResetSignInResponse)(nil),  // 19: kith.v1.ResetSignInResponse
-	(*RefreshRequest)(nil),       // 20: kith.v1.RefreshRequest
-	(*RefreshResponse)(nil),      // 21: kith.v1.RefreshResponse
-	(*FormerOffer_Account)(nil),  // 22: kith.v1.FormerOffer.Account
+	(*Installation)(nil),          // 0: kith.v1.Installation
+	(*Proof)(nil),                 // 1: kith.v1.Proof
+	(*Tokens)(nil),                // 2: kith.v1.Tokens
+	(*SignInMethodsRequest)(nil),  // 3: kith.v1.SignInMethodsRequest
+	(*SignInMethodsResponse)(nil), // 4: kith.v1.SignInMethodsResponse
+	(*ProviderItem)(nil),          // 5: kith.v1.ProviderItem
+	(*SendCodeRequest)(nil),       // 6: kith.v1.SendCodeRequest
+	(*SendCodeResponse)(nil),      // 7: kith.v1.SendCodeResponse
+	(*UsePasskeyRequest)(nil),     // 8: kith.v1.UsePasskeyRequest
+	(*UsePasskeyResponse)(nil),    // 9: kith.v1.UsePasskeyResponse
+	(*UseProviderRequest)(nil),    // 10: kith.v1.UseProviderRequest
+	(*UseProviderResponse)(nil),   // 11: kith.v1.UseProviderResponse
+	(*UseLinkRequest)(nil),        // 12: kith.v1.UseLinkRequest
+	(*UseLinkResponse)(nil),       // 13: kith.v1.UseLinkResponse
+	(*FinishSignInRequest)(nil),   // 14: kith.v1.FinishSignInRequest
+	(*FinishSignInResponse)(nil),  // 15: kith.v1.FinishSignInResponse
+	(*FormerOffer)(nil),           // 16: kith.v1.FormerOffer
+	(*SecondFactor)(nil),          // 17: kith.v1.SecondFactor
+	(*ResetSignInRequest)(nil),    // 18: kith.v1.ResetSignInRequest
+	(*ResetSignInResponse)(nil),   // 19: kith.v1.ResetSignInResponse
+	(*RefreshRequest)(nil),        // 20: kith.v1.RefreshRequest
+	(*RefreshResponse)(nil),       // 21: kith.v1.RefreshResponse
+	(*FormerOffer_Account)(nil),   // 22: kith.v1.FormerOffer.Account
 }
 var file_actors_feature_signin_signin_proto_depIdxs = []int32{
-	5,  // 0: kith.v1.SignInWaysResponse.providers:type_name -> kith.v1.ProviderItem
+	5,  // 0: kith.v1.SignInMethodsResponse.providers:type_name -> kith.v1.ProviderItem
 	0,  // 1: kith.v1.SendCodeRequest.installation:type_name -> kith.v1.Installation
 	0,  // 2: kith.v1.UsePasskeyRequest.installation:type_name -> kith.v1.Installation
 	0,  // 3: kith.v1.UseProviderRequest.installation:type_name -> kith.v1.Installation
@@ -1727,7 +1727,7 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	0,  // 11: kith.v1.ResetSignInRequest.installation:type_name -> kith.v1.Installation
 	0,  // 12: kith.v1.RefreshRequest.installation:type_name -> kith.v1.Installation
 	2,  // 13: kith.v1.RefreshResponse.tokens:type_name -> kith.v1.Tokens
-	3,  // 14: kith.v1.SignIn.Ways:input_type -> kith.v1.SignInWaysRequest
+	3,  // 14: kith.v1.SignIn.Methods:input_type -> kith.v1.SignInMethodsRequest
 	6,  // 15: kith.v1.SignIn.SendCode:input_type -> kith.v1.SendCodeRequest
 	8,  // 16: kith.v1.SignIn.UsePasskey:input_type -> kith.v1.UsePasskeyRequest
 	10, // 17: kith.v1.SignIn.UseProvider:input_type -> kith.v1.UseProviderRequest
@@ -1735,7 +1735,7 @@ var file_actors_feature_signin_signin_proto_depIdxs = []int32{
 	14, // 19: kith.v1.SignIn.Finish:input_type -> kith.v1.FinishSignInRequest
 	18, // 20: kith.v1.SignIn.Reset:input_type -> kith.v1.ResetSignInRequest
 	20, // 21: kith.v1.SignIn.Refresh:input_type -> kith.v1.RefreshRequest
-	4,  // 22: kith.v1.SignIn.Ways:output_type -> kith.v1.SignInWaysResponse
+	4,  // 22: kith.v1.SignIn.Methods:output_type -> kith.v1.SignInMethodsResponse
 	7,  // 23: kith.v1.SignIn.SendCode:output_type -> kith.v1.SendCodeResponse
 	9,  // 24: kith.v1.SignIn.UsePasskey:output_type -> kith.v1.UsePasskeyResponse
 	11, // 25: kith.v1.SignIn.UseProvider:output_type -> kith.v1.UseProviderResponse

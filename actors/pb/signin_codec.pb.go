@@ -21,22 +21,24 @@ func (m *Tokens) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMar
 func (m *Tokens) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Tokens) CloneVT() *Tokens                             { return ProtoClone(m).(*Tokens) }
 
-func (m *SignInWaysRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SignInWaysRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SignInWaysRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SignInMethodsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SignInMethodsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SignInMethodsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SignInWaysRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *SignInWaysRequest) CloneVT() *SignInWaysRequest { return ProtoClone(m).(*SignInWaysRequest) }
+func (m *SignInMethodsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SignInMethodsRequest) CloneVT() *SignInMethodsRequest {
+	return ProtoClone(m).(*SignInMethodsRequest)
+}
 
-func (m *SignInWaysResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SignInWaysResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SignInWaysResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SignInMethodsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SignInMethodsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SignInMethodsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SignInWaysResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SignInWaysResponse) CloneVT() *SignInWaysResponse {
-	return ProtoClone(m).(*SignInWaysResponse)
+func (m *SignInMethodsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SignInMethodsResponse) CloneVT() *SignInMethodsResponse {
+	return ProtoClone(m).(*SignInMethodsResponse)
 }
 
 func (m *ProviderItem) SizeVT() int                                  { return ProtoSize(m) }

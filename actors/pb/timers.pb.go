@@ -903,7 +903,7 @@ func (*SendScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{16}
 }
 
-type SettleScheduledRequest struct {
+type FinishScheduledRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
 	Id            uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
@@ -911,20 +911,20 @@ type SettleScheduledRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleScheduledRequest) Reset() {
-	*x = SettleScheduledRequest{}
+func (x *FinishScheduledRequest) Reset() {
+	*x = FinishScheduledRequest{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleScheduledRequest) String() string {
+func (x *FinishScheduledRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleScheduledRequest) ProtoMessage() {}
+func (*FinishScheduledRequest) ProtoMessage() {}
 
-func (x *SettleScheduledRequest) ProtoReflect() protoreflect.Message {
+func (x *FinishScheduledRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -936,45 +936,45 @@ func (x *SettleScheduledRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleScheduledRequest.ProtoReflect.Descriptor instead.
-func (*SettleScheduledRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use FinishScheduledRequest.ProtoReflect.Descriptor instead.
+func (*FinishScheduledRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *SettleScheduledRequest) GetMember() uint32 {
+func (x *FinishScheduledRequest) GetMember() uint32 {
 	if x != nil {
 		return x.Member
 	}
 	return 0
 }
 
-func (x *SettleScheduledRequest) GetId() uint64 {
+func (x *FinishScheduledRequest) GetId() uint64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-type SettleScheduledResponse struct {
+type FinishScheduledResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SettleScheduledResponse) Reset() {
-	*x = SettleScheduledResponse{}
+func (x *FinishScheduledResponse) Reset() {
+	*x = FinishScheduledResponse{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SettleScheduledResponse) String() string {
+func (x *FinishScheduledResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SettleScheduledResponse) ProtoMessage() {}
+func (*FinishScheduledResponse) ProtoMessage() {}
 
-func (x *SettleScheduledResponse) ProtoReflect() protoreflect.Message {
+func (x *FinishScheduledResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -986,8 +986,8 @@ func (x *SettleScheduledResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SettleScheduledResponse.ProtoReflect.Descriptor instead.
-func (*SettleScheduledResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use FinishScheduledResponse.ProtoReflect.Descriptor instead.
+func (*FinishScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{18}
 }
 
@@ -1063,27 +1063,27 @@ func (*DropScheduledResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{20}
 }
 
-type BookedRequest struct {
+type ScheduleQuotaUsedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BookedRequest) Reset() {
-	*x = BookedRequest{}
+func (x *ScheduleQuotaUsedRequest) Reset() {
+	*x = ScheduleQuotaUsedRequest{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BookedRequest) String() string {
+func (x *ScheduleQuotaUsedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BookedRequest) ProtoMessage() {}
+func (*ScheduleQuotaUsedRequest) ProtoMessage() {}
 
-func (x *BookedRequest) ProtoReflect() protoreflect.Message {
+func (x *ScheduleQuotaUsedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1095,39 +1095,39 @@ func (x *BookedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BookedRequest.ProtoReflect.Descriptor instead.
-func (*BookedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScheduleQuotaUsedRequest.ProtoReflect.Descriptor instead.
+func (*ScheduleQuotaUsedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *BookedRequest) GetDay() uint32 {
+func (x *ScheduleQuotaUsedRequest) GetDay() uint32 {
 	if x != nil {
 		return x.Day
 	}
 	return 0
 }
 
-type BookedResponse struct {
+type ScheduleQuotaUsedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kib           uint64                 `protobuf:"varint,1,opt,name=kib,proto3" json:"kib,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BookedResponse) Reset() {
-	*x = BookedResponse{}
+func (x *ScheduleQuotaUsedResponse) Reset() {
+	*x = ScheduleQuotaUsedResponse{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BookedResponse) String() string {
+func (x *ScheduleQuotaUsedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BookedResponse) ProtoMessage() {}
+func (*ScheduleQuotaUsedResponse) ProtoMessage() {}
 
-func (x *BookedResponse) ProtoReflect() protoreflect.Message {
+func (x *ScheduleQuotaUsedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1139,19 +1139,19 @@ func (x *BookedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BookedResponse.ProtoReflect.Descriptor instead.
-func (*BookedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScheduleQuotaUsedResponse.ProtoReflect.Descriptor instead.
+func (*ScheduleQuotaUsedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *BookedResponse) GetKib() uint64 {
+func (x *ScheduleQuotaUsedResponse) GetKib() uint64 {
 	if x != nil {
 		return x.Kib
 	}
 	return 0
 }
 
-type BookRequest struct {
+type SpendScheduleQuotaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Day           uint32                 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
 	Kib           uint32                 `protobuf:"varint,2,opt,name=kib,proto3" json:"kib,omitempty"`
@@ -1159,20 +1159,20 @@ type BookRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BookRequest) Reset() {
-	*x = BookRequest{}
+func (x *SpendScheduleQuotaRequest) Reset() {
+	*x = SpendScheduleQuotaRequest{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BookRequest) String() string {
+func (x *SpendScheduleQuotaRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BookRequest) ProtoMessage() {}
+func (*SpendScheduleQuotaRequest) ProtoMessage() {}
 
-func (x *BookRequest) ProtoReflect() protoreflect.Message {
+func (x *SpendScheduleQuotaRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1184,45 +1184,45 @@ func (x *BookRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BookRequest.ProtoReflect.Descriptor instead.
-func (*BookRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SpendScheduleQuotaRequest.ProtoReflect.Descriptor instead.
+func (*SpendScheduleQuotaRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *BookRequest) GetDay() uint32 {
+func (x *SpendScheduleQuotaRequest) GetDay() uint32 {
 	if x != nil {
 		return x.Day
 	}
 	return 0
 }
 
-func (x *BookRequest) GetKib() uint32 {
+func (x *SpendScheduleQuotaRequest) GetKib() uint32 {
 	if x != nil {
 		return x.Kib
 	}
 	return 0
 }
 
-type BookResponse struct {
+type SpendScheduleQuotaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BookResponse) Reset() {
-	*x = BookResponse{}
+func (x *SpendScheduleQuotaResponse) Reset() {
+	*x = SpendScheduleQuotaResponse{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BookResponse) String() string {
+func (x *SpendScheduleQuotaResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BookResponse) ProtoMessage() {}
+func (*SpendScheduleQuotaResponse) ProtoMessage() {}
 
-func (x *BookResponse) ProtoReflect() protoreflect.Message {
+func (x *SpendScheduleQuotaResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1234,8 +1234,8 @@ func (x *BookResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BookResponse.ProtoReflect.Descriptor instead.
-func (*BookResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SpendScheduleQuotaResponse.ProtoReflect.Descriptor instead.
+func (*SpendScheduleQuotaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
@@ -1322,9 +1322,9 @@ func (*ScheduledChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
 }
 
-// A Keeping contains the time for which messages are kept. It applies from the seq in its key
+// A RetentionPeriod contains the time for which messages are kept. It applies from the seq in its key
 // up to the seq of the next row.
-type Keeping struct {
+type RetentionPeriod struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // 0: without a limit.
 	Expired       uint64                 `protobuf:"varint,2,opt,name=expired,proto3" json:"expired,omitempty"` // The messages up to this seq have been deleted.
@@ -1333,20 +1333,20 @@ type Keeping struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Keeping) Reset() {
-	*x = Keeping{}
+func (x *RetentionPeriod) Reset() {
+	*x = RetentionPeriod{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Keeping) String() string {
+func (x *RetentionPeriod) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Keeping) ProtoMessage() {}
+func (*RetentionPeriod) ProtoMessage() {}
 
-func (x *Keeping) ProtoReflect() protoreflect.Message {
+func (x *RetentionPeriod) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1358,26 +1358,26 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
-func (*Keeping) Descriptor() ([]byte, []int) {
+// Deprecated: Use RetentionPeriod.ProtoReflect.Descriptor instead.
+func (*RetentionPeriod) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *Keeping) GetSeconds() uint32 {
+func (x *RetentionPeriod) GetSeconds() uint32 {
 	if x != nil {
 		return x.Seconds
 	}
 	return 0
 }
 
-func (x *Keeping) GetExpired() uint64 {
+func (x *RetentionPeriod) GetExpired() uint64 {
 	if x != nil {
 		return x.Expired
 	}
 	return 0
 }
 
-func (x *Keeping) GetTimed() bool {
+func (x *RetentionPeriod) GetTimed() bool {
 	if x != nil {
 		return x.Timed
 	}
@@ -1530,27 +1530,27 @@ func (x *ScheduledHead) GetSent() bool {
 	return false
 }
 
-// A ScheduledTurn puts the messages of an author in the order of their times, without their contents.
-type ScheduledTurn struct {
+// A ScheduledOrder puts the messages of an author in the order of their times, without their contents.
+type ScheduledOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ScheduledTurn) Reset() {
-	*x = ScheduledTurn{}
+func (x *ScheduledOrder) Reset() {
+	*x = ScheduledOrder{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ScheduledTurn) String() string {
+func (x *ScheduledOrder) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ScheduledTurn) ProtoMessage() {}
+func (*ScheduledOrder) ProtoMessage() {}
 
-func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
+func (x *ScheduledOrder) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1562,13 +1562,13 @@ func (x *ScheduledTurn) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ScheduledTurn.ProtoReflect.Descriptor instead.
-func (*ScheduledTurn) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScheduledOrder.ProtoReflect.Descriptor instead.
+func (*ScheduledOrder) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{30}
 }
 
-// A BookedDay is a day for which the user has scheduled messages, in all conversations.
-type BookedDay struct {
+// A ScheduleQuota is a day for which the user has scheduled messages, in all conversations.
+type ScheduleQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kib           uint64                 `protobuf:"varint,1,opt,name=kib,proto3" json:"kib,omitempty"`
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
@@ -1576,20 +1576,20 @@ type BookedDay struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BookedDay) Reset() {
-	*x = BookedDay{}
+func (x *ScheduleQuota) Reset() {
+	*x = ScheduleQuota{}
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BookedDay) String() string {
+func (x *ScheduleQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BookedDay) ProtoMessage() {}
+func (*ScheduleQuota) ProtoMessage() {}
 
-func (x *BookedDay) ProtoReflect() protoreflect.Message {
+func (x *ScheduleQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_timers_timers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1601,19 +1601,19 @@ func (x *BookedDay) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BookedDay.ProtoReflect.Descriptor instead.
-func (*BookedDay) Descriptor() ([]byte, []int) {
+// Deprecated: Use ScheduleQuota.ProtoReflect.Descriptor instead.
+func (*ScheduleQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *BookedDay) GetKib() uint64 {
+func (x *ScheduleQuota) GetKib() uint64 {
 	if x != nil {
 		return x.Kib
 	}
 	return 0
 }
 
-func (x *BookedDay) GetEndsAt() int64 {
+func (x *ScheduleQuota) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
@@ -1679,24 +1679,24 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x17\n" +
 	"\x15SendScheduledResponse\"@\n" +
-	"\x16SettleScheduledRequest\x12\x16\n" +
+	"\x16FinishScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x19\n" +
-	"\x17SettleScheduledResponse\"\x16\n" +
+	"\x17FinishScheduledResponse\"\x16\n" +
 	"\x14DropScheduledRequest\"\x17\n" +
-	"\x15DropScheduledResponse\"!\n" +
-	"\rBookedRequest\x12\x10\n" +
-	"\x03day\x18\x01 \x01(\rR\x03day\"\"\n" +
-	"\x0eBookedResponse\x12\x10\n" +
-	"\x03kib\x18\x01 \x01(\x04R\x03kib\"1\n" +
-	"\vBookRequest\x12\x10\n" +
+	"\x15DropScheduledResponse\",\n" +
+	"\x18ScheduleQuotaUsedRequest\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\rR\x03day\"-\n" +
+	"\x19ScheduleQuotaUsedResponse\x12\x10\n" +
+	"\x03kib\x18\x01 \x01(\x04R\x03kib\"?\n" +
+	"\x19SpendScheduleQuotaRequest\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\rR\x03day\x12\x10\n" +
-	"\x03kib\x18\x02 \x01(\rR\x03kib\"\x0e\n" +
-	"\fBookResponse\":\n" +
+	"\x03kib\x18\x02 \x01(\rR\x03kib\"\x1c\n" +
+	"\x1aSpendScheduleQuotaResponse\":\n" +
 	"\x11AutoDeleteChanged\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds:\v\x92\xb5\x18\a\b\x90\x01\x10\x02\x18\x01\"\x1f\n" +
-	"\x10ScheduledChanged:\v\x92\xb5\x18\a\b\x91\x01\x10\x03\x18\x01\"\xa4\x01\n" +
-	"\aKeeping\x12\x18\n" +
+	"\x10ScheduledChanged:\v\x92\xb5\x18\a\b\x91\x01\x10\x03\x18\x01\"\xac\x01\n" +
+	"\x0fRetentionPeriod\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
 	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xc6\x02\n" +
@@ -1712,11 +1712,11 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\arefused\x18\a \x01(\bR\arefused:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
 	"\rScheduledHead\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
-	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"W\n" +
-	"\rScheduledTurn:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x97\x01\n" +
-	"\tBookedDay\x12\x10\n" +
+	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"X\n" +
+	"\x0eScheduledOrder:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x9b\x01\n" +
+	"\rScheduleQuota\x12\x10\n" +
 	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xec\b\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xa7\t\n" +
 	"\x06Timers\x12k\n" +
 	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\n" +
@@ -1728,11 +1728,12 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\tScheduled\x12\x19.kith.v1.ScheduledRequest\x1a\x1a.kith.v1.ScheduledResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Z\n" +
 	"\rSendScheduled\x12\x1d.kith.v1.SendScheduledRequest\x1a\x1e.kith.v1.SendScheduledResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12`\n" +
-	"\x0fSettleScheduled\x12\x1f.kith.v1.SettleScheduledRequest\x1a .kith.v1.SettleScheduledResponse\"\n" +
+	"\x0fFinishScheduled\x12\x1f.kith.v1.FinishScheduledRequest\x1a .kith.v1.FinishScheduledResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12\\\n" +
-	"\rDropScheduled\x12\x1d.kith.v1.DropScheduledRequest\x1a\x1e.kith.v1.DropScheduledResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12H\n" +
-	"\x06Booked\x12\x16.kith.v1.BookedRequest\x1a\x17.kith.v1.BookedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12?\n" +
-	"\x04Book\x12\x14.kith.v1.BookRequest\x1a\x15.kith.v1.BookResponse\"\n" +
+	"\rDropScheduled\x12\x1d.kith.v1.DropScheduledRequest\x1a\x1e.kith.v1.DropScheduledResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12a\n" +
+	"\tQuotaUsed\x12!.kith.v1.ScheduleQuotaUsedRequest\x1a\".kith.v1.ScheduleQuotaUsedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\n" +
+	"SpendQuota\x12\".kith.v1.SpendScheduleQuotaRequest\x1a#.kith.v1.SpendScheduleQuotaResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1749,40 +1750,40 @@ func file_actors_feature_timers_timers_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_timers_timers_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_actors_feature_timers_timers_proto_goTypes = []any{
-	(*SetAutoDeleteRequest)(nil),    // 0: kith.v1.SetAutoDeleteRequest
-	(*SetAutoDeleteResponse)(nil),   // 1: kith.v1.SetAutoDeleteResponse
-	(*AutoDeleteRequest)(nil),       // 2: kith.v1.AutoDeleteRequest
-	(*AutoDeleteResponse)(nil),      // 3: kith.v1.AutoDeleteResponse
-	(*ExpireRequest)(nil),           // 4: kith.v1.ExpireRequest
-	(*ExpireResponse)(nil),          // 5: kith.v1.ExpireResponse
-	(*ScheduleRequest)(nil),         // 6: kith.v1.ScheduleRequest
-	(*ScheduleResponse)(nil),        // 7: kith.v1.ScheduleResponse
-	(*ChangeScheduledRequest)(nil),  // 8: kith.v1.ChangeScheduledRequest
-	(*ChangeScheduledResponse)(nil), // 9: kith.v1.ChangeScheduledResponse
-	(*CancelScheduledRequest)(nil),  // 10: kith.v1.CancelScheduledRequest
-	(*CancelScheduledResponse)(nil), // 11: kith.v1.CancelScheduledResponse
-	(*ScheduledRequest)(nil),        // 12: kith.v1.ScheduledRequest
-	(*ScheduledResponse)(nil),       // 13: kith.v1.ScheduledResponse
-	(*ScheduledItem)(nil),           // 14: kith.v1.ScheduledItem
-	(*SendScheduledRequest)(nil),    // 15: kith.v1.SendScheduledRequest
-	(*SendScheduledResponse)(nil),   // 16: kith.v1.SendScheduledResponse
-	(*SettleScheduledRequest)(nil),  // 17: kith.v1.SettleScheduledRequest
-	(*SettleScheduledResponse)(nil), // 18: kith.v1.SettleScheduledResponse
-	(*DropScheduledRequest)(nil),    // 19: kith.v1.DropScheduledRequest
-	(*DropScheduledResponse)(nil),   // 20: kith.v1.DropScheduledResponse
-	(*BookedRequest)(nil),           // 21: kith.v1.BookedRequest
-	(*BookedResponse)(nil),          // 22: kith.v1.BookedResponse
-	(*BookRequest)(nil),             // 23: kith.v1.BookRequest
-	(*BookResponse)(nil),            // 24: kith.v1.BookResponse
-	(*AutoDeleteChanged)(nil),       // 25: kith.v1.AutoDeleteChanged
-	(*ScheduledChanged)(nil),        // 26: kith.v1.ScheduledChanged
-	(*Keeping)(nil),                 // 27: kith.v1.Keeping
-	(*ScheduledMessage)(nil),        // 28: kith.v1.ScheduledMessage
-	(*ScheduledHead)(nil),           // 29: kith.v1.ScheduledHead
-	(*ScheduledTurn)(nil),           // 30: kith.v1.ScheduledTurn
-	(*BookedDay)(nil),               // 31: kith.v1.BookedDay
-	(*Content)(nil),                 // 32: kith.v1.Content
-	(*Reply)(nil),                   // 33: kith.v1.Reply
+	(*SetAutoDeleteRequest)(nil),       // 0: kith.v1.SetAutoDeleteRequest
+	(*SetAutoDeleteResponse)(nil),      // 1: kith.v1.SetAutoDeleteResponse
+	(*AutoDeleteRequest)(nil),          // 2: kith.v1.AutoDeleteRequest
+	(*AutoDeleteResponse)(nil),         // 3: kith.v1.AutoDeleteResponse
+	(*ExpireRequest)(nil),              // 4: kith.v1.ExpireRequest
+	(*ExpireResponse)(nil),             // 5: kith.v1.ExpireResponse
+	(*ScheduleRequest)(nil),            // 6: kith.v1.ScheduleRequest
+	(*ScheduleResponse)(nil),           // 7: kith.v1.ScheduleResponse
+	(*ChangeScheduledRequest)(nil),     // 8: kith.v1.ChangeScheduledRequest
+	(*ChangeScheduledResponse)(nil),    // 9: kith.v1.ChangeScheduledResponse
+	(*CancelScheduledRequest)(nil),     // 10: kith.v1.CancelScheduledRequest
+	(*CancelScheduledResponse)(nil),    // 11: kith.v1.CancelScheduledResponse
+	(*ScheduledRequest)(nil),           // 12: kith.v1.ScheduledRequest
+	(*ScheduledResponse)(nil),          // 13: kith.v1.ScheduledResponse
+	(*ScheduledItem)(nil),              // 14: kith.v1.ScheduledItem
+	(*SendScheduledRequest)(nil),       // 15: kith.v1.SendScheduledRequest
+	(*SendScheduledResponse)(nil),      // 16: kith.v1.SendScheduledResponse
+	(*FinishScheduledRequest)(nil),     // 17: kith.v1.FinishScheduledRequest
+	(*FinishScheduledResponse)(nil),    // 18: kith.v1.FinishScheduledResponse
+	(*DropScheduledRequest)(nil),       // 19: kith.v1.DropScheduledRequest
+	(*DropScheduledResponse)(nil),      // 20: kith.v1.DropScheduledResponse
+	(*ScheduleQuotaUsedRequest)(nil),   // 21: kith.v1.ScheduleQuotaUsedRequest
+	(*ScheduleQuotaUsedResponse)(nil),  // 22: kith.v1.ScheduleQuotaUsedResponse
+	(*SpendScheduleQuotaRequest)(nil),  // 23: kith.v1.SpendScheduleQuotaRequest
+	(*SpendScheduleQuotaResponse)(nil), // 24: kith.v1.SpendScheduleQuotaResponse
+	(*AutoDeleteChanged)(nil),          // 25: kith.v1.AutoDeleteChanged
+	(*ScheduledChanged)(nil),           // 26: kith.v1.ScheduledChanged
+	(*RetentionPeriod)(nil),            // 27: kith.v1.RetentionPeriod
+	(*ScheduledMessage)(nil),           // 28: kith.v1.ScheduledMessage
+	(*ScheduledHead)(nil),              // 29: kith.v1.ScheduledHead
+	(*ScheduledOrder)(nil),             // 30: kith.v1.ScheduledOrder
+	(*ScheduleQuota)(nil),              // 31: kith.v1.ScheduleQuota
+	(*Content)(nil),                    // 32: kith.v1.Content
+	(*Reply)(nil),                      // 33: kith.v1.Reply
 }
 var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	32, // 0: kith.v1.ScheduleRequest.content:type_name -> kith.v1.Content
@@ -1801,10 +1802,10 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	10, // 13: kith.v1.Timers.CancelScheduled:input_type -> kith.v1.CancelScheduledRequest
 	12, // 14: kith.v1.Timers.Scheduled:input_type -> kith.v1.ScheduledRequest
 	15, // 15: kith.v1.Timers.SendScheduled:input_type -> kith.v1.SendScheduledRequest
-	17, // 16: kith.v1.Timers.SettleScheduled:input_type -> kith.v1.SettleScheduledRequest
+	17, // 16: kith.v1.Timers.FinishScheduled:input_type -> kith.v1.FinishScheduledRequest
 	19, // 17: kith.v1.Timers.DropScheduled:input_type -> kith.v1.DropScheduledRequest
-	21, // 18: kith.v1.Timers.Booked:input_type -> kith.v1.BookedRequest
-	23, // 19: kith.v1.Timers.Book:input_type -> kith.v1.BookRequest
+	21, // 18: kith.v1.Timers.QuotaUsed:input_type -> kith.v1.ScheduleQuotaUsedRequest
+	23, // 19: kith.v1.Timers.SpendQuota:input_type -> kith.v1.SpendScheduleQuotaRequest
 	1,  // 20: kith.v1.Timers.SetAutoDelete:output_type -> kith.v1.SetAutoDeleteResponse
 	3,  // 21: kith.v1.Timers.AutoDelete:output_type -> kith.v1.AutoDeleteResponse
 	5,  // 22: kith.v1.Timers.Expire:output_type -> kith.v1.ExpireResponse
@@ -1813,10 +1814,10 @@ var file_actors_feature_timers_timers_proto_depIdxs = []int32{
 	11, // 25: kith.v1.Timers.CancelScheduled:output_type -> kith.v1.CancelScheduledResponse
 	13, // 26: kith.v1.Timers.Scheduled:output_type -> kith.v1.ScheduledResponse
 	16, // 27: kith.v1.Timers.SendScheduled:output_type -> kith.v1.SendScheduledResponse
-	18, // 28: kith.v1.Timers.SettleScheduled:output_type -> kith.v1.SettleScheduledResponse
+	18, // 28: kith.v1.Timers.FinishScheduled:output_type -> kith.v1.FinishScheduledResponse
 	20, // 29: kith.v1.Timers.DropScheduled:output_type -> kith.v1.DropScheduledResponse
-	22, // 30: kith.v1.Timers.Booked:output_type -> kith.v1.BookedResponse
-	24, // 31: kith.v1.Timers.Book:output_type -> kith.v1.BookResponse
+	22, // 30: kith.v1.Timers.QuotaUsed:output_type -> kith.v1.ScheduleQuotaUsedResponse
+	24, // 31: kith.v1.Timers.SpendQuota:output_type -> kith.v1.SpendScheduleQuotaResponse
 	20, // [20:32] is the sub-list for method output_type
 	8,  // [8:20] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name

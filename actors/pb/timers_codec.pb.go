@@ -153,24 +153,24 @@ func (m *SendScheduledResponse) CloneVT() *SendScheduledResponse {
 	return ProtoClone(m).(*SendScheduledResponse)
 }
 
-func (m *SettleScheduledRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleScheduledRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleScheduledRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *FinishScheduledRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FinishScheduledRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FinishScheduledRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleScheduledRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleScheduledRequest) CloneVT() *SettleScheduledRequest {
-	return ProtoClone(m).(*SettleScheduledRequest)
+func (m *FinishScheduledRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FinishScheduledRequest) CloneVT() *FinishScheduledRequest {
+	return ProtoClone(m).(*FinishScheduledRequest)
 }
 
-func (m *SettleScheduledResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *SettleScheduledResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *SettleScheduledResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *FinishScheduledResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FinishScheduledResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FinishScheduledResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *SettleScheduledResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *SettleScheduledResponse) CloneVT() *SettleScheduledResponse {
-	return ProtoClone(m).(*SettleScheduledResponse)
+func (m *FinishScheduledResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FinishScheduledResponse) CloneVT() *FinishScheduledResponse {
+	return ProtoClone(m).(*FinishScheduledResponse)
 }
 
 func (m *DropScheduledRequest) SizeVT() int                { return ProtoSize(m) }
@@ -193,31 +193,45 @@ func (m *DropScheduledResponse) CloneVT() *DropScheduledResponse {
 	return ProtoClone(m).(*DropScheduledResponse)
 }
 
-func (m *BookedRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *BookedRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *BookedRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *BookedRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *BookedRequest) CloneVT() *BookedRequest                      { return ProtoClone(m).(*BookedRequest) }
-
-func (m *BookedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *BookedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *BookedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ScheduleQuotaUsedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ScheduleQuotaUsedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScheduleQuotaUsedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *BookedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *BookedResponse) CloneVT() *BookedResponse   { return ProtoClone(m).(*BookedResponse) }
+func (m *ScheduleQuotaUsedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScheduleQuotaUsedRequest) CloneVT() *ScheduleQuotaUsedRequest {
+	return ProtoClone(m).(*ScheduleQuotaUsedRequest)
+}
 
-func (m *BookRequest) SizeVT() int                                  { return ProtoSize(m) }
-func (m *BookRequest) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *BookRequest) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *BookRequest) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *BookRequest) CloneVT() *BookRequest                        { return ProtoClone(m).(*BookRequest) }
+func (m *ScheduleQuotaUsedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ScheduleQuotaUsedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScheduleQuotaUsedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ScheduleQuotaUsedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScheduleQuotaUsedResponse) CloneVT() *ScheduleQuotaUsedResponse {
+	return ProtoClone(m).(*ScheduleQuotaUsedResponse)
+}
 
-func (m *BookResponse) SizeVT() int                                  { return ProtoSize(m) }
-func (m *BookResponse) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *BookResponse) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *BookResponse) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *BookResponse) CloneVT() *BookResponse                       { return ProtoClone(m).(*BookResponse) }
+func (m *SpendScheduleQuotaRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SpendScheduleQuotaRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SpendScheduleQuotaRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SpendScheduleQuotaRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SpendScheduleQuotaRequest) CloneVT() *SpendScheduleQuotaRequest {
+	return ProtoClone(m).(*SpendScheduleQuotaRequest)
+}
+
+func (m *SpendScheduleQuotaResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SpendScheduleQuotaResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SpendScheduleQuotaResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SpendScheduleQuotaResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SpendScheduleQuotaResponse) CloneVT() *SpendScheduleQuotaResponse {
+	return ProtoClone(m).(*SpendScheduleQuotaResponse)
+}
 
 func (m *AutoDeleteChanged) SizeVT() int                { return ProtoSize(m) }
 func (m *AutoDeleteChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -235,11 +249,13 @@ func (m *ScheduledChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ScheduledChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *ScheduledChanged) CloneVT() *ScheduledChanged { return ProtoClone(m).(*ScheduledChanged) }
 
-func (m *Keeping) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Keeping) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Keeping) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Keeping) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Keeping) CloneVT() *Keeping                            { return ProtoClone(m).(*Keeping) }
+func (m *RetentionPeriod) SizeVT() int                { return ProtoSize(m) }
+func (m *RetentionPeriod) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RetentionPeriod) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RetentionPeriod) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RetentionPeriod) CloneVT() *RetentionPeriod  { return ProtoClone(m).(*RetentionPeriod) }
 
 func (m *ScheduledMessage) SizeVT() int                { return ProtoSize(m) }
 func (m *ScheduledMessage) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -255,14 +271,16 @@ func (m *ScheduledHead) MarshalToSizedBufferVT(b []byte) (int, error) { return P
 func (m *ScheduledHead) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *ScheduledHead) CloneVT() *ScheduledHead                      { return ProtoClone(m).(*ScheduledHead) }
 
-func (m *ScheduledTurn) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ScheduledTurn) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ScheduledTurn) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ScheduledTurn) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ScheduledTurn) CloneVT() *ScheduledTurn                      { return ProtoClone(m).(*ScheduledTurn) }
+func (m *ScheduledOrder) SizeVT() int                { return ProtoSize(m) }
+func (m *ScheduledOrder) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ScheduledOrder) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ScheduledOrder) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ScheduledOrder) CloneVT() *ScheduledOrder   { return ProtoClone(m).(*ScheduledOrder) }
 
-func (m *BookedDay) SizeVT() int                                  { return ProtoSize(m) }
-func (m *BookedDay) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *BookedDay) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *BookedDay) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *BookedDay) CloneVT() *BookedDay                          { return ProtoClone(m).(*BookedDay) }
+func (m *ScheduleQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ScheduleQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ScheduleQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ScheduleQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ScheduleQuota) CloneVT() *ScheduleQuota                      { return ProtoClone(m).(*ScheduleQuota) }

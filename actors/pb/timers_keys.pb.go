@@ -3,21 +3,21 @@
 
 package pb
 
-// KeepingKey is the key of a row of Keeping.
-type KeepingKey struct {
+// RetentionPeriodKey is the key of a row of RetentionPeriod.
+type RetentionPeriodKey struct {
 	Seq uint64
 }
 
 // Row says which rows have such keys.
-func (KeepingKey) Row() *Keeping { return nil }
+func (RetentionPeriodKey) Row() *RetentionPeriod { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k KeepingKey) AppendTo(b Key) Key {
+func (k RetentionPeriodKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
 // TakeFrom splits off a leading key.
-func (KeepingKey) TakeFrom(b Key) (k KeepingKey, rest Key) {
+func (RetentionPeriodKey) TakeFrom(b Key) (k RetentionPeriodKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
@@ -48,54 +48,54 @@ func ScheduledMessageByMember(member uint32) Prefix[ScheduledMessageKey] {
 	return Prefix[ScheduledMessageKey](Key(nil).U32(member))
 }
 
-// ScheduledTurnKey is the key of a row of ScheduledTurn.
-type ScheduledTurnKey struct {
+// ScheduledOrderKey is the key of a row of ScheduledOrder.
+type ScheduledOrderKey struct {
 	Member uint32
 	At     uint64
 	Id     uint64
 }
 
 // Row says which rows have such keys.
-func (ScheduledTurnKey) Row() *ScheduledTurn { return nil }
+func (ScheduledOrderKey) Row() *ScheduledOrder { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k ScheduledTurnKey) AppendTo(b Key) Key {
+func (k ScheduledOrderKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.At).U64(k.Id)
 }
 
 // TakeFrom splits off a leading key.
-func (ScheduledTurnKey) TakeFrom(b Key) (k ScheduledTurnKey, rest Key) {
+func (ScheduledOrderKey) TakeFrom(b Key) (k ScheduledOrderKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.At, b = b.TakeU64()
 	k.Id, b = b.TakeU64()
 	return k, b
 }
 
-// ScheduledTurnByMember names the rows whose keys begin so.
-func ScheduledTurnByMember(member uint32) Prefix[ScheduledTurnKey] {
-	return Prefix[ScheduledTurnKey](Key(nil).U32(member))
+// ScheduledOrderByMember names the rows whose keys begin so.
+func ScheduledOrderByMember(member uint32) Prefix[ScheduledOrderKey] {
+	return Prefix[ScheduledOrderKey](Key(nil).U32(member))
 }
 
-// ScheduledTurnByMemberAt names the rows whose keys begin so.
-func ScheduledTurnByMemberAt(member uint32, at uint64) Prefix[ScheduledTurnKey] {
-	return Prefix[ScheduledTurnKey](Key(nil).U32(member).U64(at))
+// ScheduledOrderByMemberAt names the rows whose keys begin so.
+func ScheduledOrderByMemberAt(member uint32, at uint64) Prefix[ScheduledOrderKey] {
+	return Prefix[ScheduledOrderKey](Key(nil).U32(member).U64(at))
 }
 
-// BookedDayKey is the key of a row of BookedDay.
-type BookedDayKey struct {
+// ScheduleQuotaKey is the key of a row of ScheduleQuota.
+type ScheduleQuotaKey struct {
 	Day uint64
 }
 
 // Row says which rows have such keys.
-func (BookedDayKey) Row() *BookedDay { return nil }
+func (ScheduleQuotaKey) Row() *ScheduleQuota { return nil }
 
 // AppendTo appends the key to the bytes of a longer one.
-func (k BookedDayKey) AppendTo(b Key) Key {
+func (k ScheduleQuotaKey) AppendTo(b Key) Key {
 	return b.U64(k.Day)
 }
 
 // TakeFrom splits off a leading key.
-func (BookedDayKey) TakeFrom(b Key) (k BookedDayKey, rest Key) {
+func (ScheduleQuotaKey) TakeFrom(b Key) (k ScheduleQuotaKey, rest Key) {
 	k.Day, b = b.TakeU64()
 	return k, b
 }

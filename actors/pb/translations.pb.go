@@ -21,27 +21,27 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type TranslationOfferRequest struct {
+type TranslationCapabilitiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // Of the texts in the reply: "en", "ru" or "zh". Default: "en".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TranslationOfferRequest) Reset() {
-	*x = TranslationOfferRequest{}
+func (x *TranslationCapabilitiesRequest) Reset() {
+	*x = TranslationCapabilitiesRequest{}
 	mi := &file_actors_feature_translations_translations_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TranslationOfferRequest) String() string {
+func (x *TranslationCapabilitiesRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TranslationOfferRequest) ProtoMessage() {}
+func (*TranslationCapabilitiesRequest) ProtoMessage() {}
 
-func (x *TranslationOfferRequest) ProtoReflect() protoreflect.Message {
+func (x *TranslationCapabilitiesRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_translations_translations_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -53,19 +53,19 @@ func (x *TranslationOfferRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TranslationOfferRequest.ProtoReflect.Descriptor instead.
-func (*TranslationOfferRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use TranslationCapabilitiesRequest.ProtoReflect.Descriptor instead.
+func (*TranslationCapabilitiesRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *TranslationOfferRequest) GetLanguage() string {
+func (x *TranslationCapabilitiesRequest) GetLanguage() string {
 	if x != nil {
 		return x.Language
 	}
 	return ""
 }
 
-type TranslationOfferResponse struct {
+type TranslationCapabilitiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Translator    *Processor             `protobuf:"bytes,1,opt,name=translator,proto3" json:"translator,omitempty"`   // Absent: this server does not translate.
 	Transcriber   *Processor             `protobuf:"bytes,2,opt,name=transcriber,proto3" json:"transcriber,omitempty"` // Absent: it does not transcribe.
@@ -75,20 +75,20 @@ type TranslationOfferResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TranslationOfferResponse) Reset() {
-	*x = TranslationOfferResponse{}
+func (x *TranslationCapabilitiesResponse) Reset() {
+	*x = TranslationCapabilitiesResponse{}
 	mi := &file_actors_feature_translations_translations_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TranslationOfferResponse) String() string {
+func (x *TranslationCapabilitiesResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TranslationOfferResponse) ProtoMessage() {}
+func (*TranslationCapabilitiesResponse) ProtoMessage() {}
 
-func (x *TranslationOfferResponse) ProtoReflect() protoreflect.Message {
+func (x *TranslationCapabilitiesResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_translations_translations_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -100,33 +100,33 @@ func (x *TranslationOfferResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TranslationOfferResponse.ProtoReflect.Descriptor instead.
-func (*TranslationOfferResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use TranslationCapabilitiesResponse.ProtoReflect.Descriptor instead.
+func (*TranslationCapabilitiesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_translations_translations_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *TranslationOfferResponse) GetTranslator() *Processor {
+func (x *TranslationCapabilitiesResponse) GetTranslator() *Processor {
 	if x != nil {
 		return x.Translator
 	}
 	return nil
 }
 
-func (x *TranslationOfferResponse) GetTranscriber() *Processor {
+func (x *TranslationCapabilitiesResponse) GetTranscriber() *Processor {
 	if x != nil {
 		return x.Transcriber
 	}
 	return nil
 }
 
-func (x *TranslationOfferResponse) GetLanguages() []string {
+func (x *TranslationCapabilitiesResponse) GetLanguages() []string {
 	if x != nil {
 		return x.Languages
 	}
 	return nil
 }
 
-func (x *TranslationOfferResponse) GetPath() string {
+func (x *TranslationCapabilitiesResponse) GetPath() string {
 	if x != nil {
 		return x.Path
 	}
@@ -928,10 +928,10 @@ var File_actors_feature_translations_translations_proto protoreflect.FileDescrip
 
 const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\n" +
-	".actors/feature/translations/translations.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"5\n" +
-	"\x17TranslationOfferRequest\x12\x1a\n" +
-	"\blanguage\x18\x01 \x01(\tR\blanguage\"\xb6\x01\n" +
-	"\x18TranslationOfferResponse\x122\n" +
+	".actors/feature/translations/translations.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"<\n" +
+	"\x1eTranslationCapabilitiesRequest\x12\x1a\n" +
+	"\blanguage\x18\x01 \x01(\tR\blanguage\"\xbd\x01\n" +
+	"\x1fTranslationCapabilitiesResponse\x122\n" +
 	"\n" +
 	"translator\x18\x01 \x01(\v2\x12.kith.v1.ProcessorR\n" +
 	"translator\x124\n" +
@@ -986,9 +986,9 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\"\x88\x01\n" +
 	"\x10TranslationQuota\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:^\x9a\xb5\x18Z\b\x80\x04\x1a?to limit how much they have translated and transcribed in a day0\x01@\x01J\x01\aR\x04kindX\x01r\x05until2\xa8\x04\n" +
-	"\fTranslations\x12Y\n" +
-	"\x05Offer\x12 .kith.v1.TranslationOfferRequest\x1a!.kith.v1.TranslationOfferResponse\"\v\x8a\xb5\x18\x04@\x01`\x01\x90\x02\x01\x12L\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:^\x9a\xb5\x18Z\b\x80\x04\x1a?to limit how much they have translated and transcribed in a day0\x01@\x01J\x01\aR\x04kindX\x01r\x05until2\xbd\x04\n" +
+	"\fTranslations\x12n\n" +
+	"\fCapabilities\x12'.kith.v1.TranslationCapabilitiesRequest\x1a(.kith.v1.TranslationCapabilitiesResponse\"\v\x8a\xb5\x18\x04@\x01`\x01\x90\x02\x01\x12L\n" +
 	"\tTranslate\x12\x19.kith.v1.TranslateRequest\x1a\x1a.kith.v1.TranslateResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12O\n" +
 	"\n" +
 	"Transcribe\x12\x1a.kith.v1.TranscribeRequest\x1a\x1b.kith.v1.TranscribeResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12_\n" +
@@ -1013,37 +1013,37 @@ func file_actors_feature_translations_translations_proto_rawDescGZIP() []byte {
 
 var file_actors_feature_translations_translations_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_actors_feature_translations_translations_proto_goTypes = []any{
-	(*TranslationOfferRequest)(nil),    // 0: kith.v1.TranslationOfferRequest
-	(*TranslationOfferResponse)(nil),   // 1: kith.v1.TranslationOfferResponse
-	(*TranslateRequest)(nil),           // 2: kith.v1.TranslateRequest
-	(*TranslateResponse)(nil),          // 3: kith.v1.TranslateResponse
-	(*TranscribeRequest)(nil),          // 4: kith.v1.TranscribeRequest
-	(*TranscribeResponse)(nil),         // 5: kith.v1.TranscribeResponse
-	(*OriginalRequest)(nil),            // 6: kith.v1.OriginalRequest
-	(*OriginalResponse)(nil),           // 7: kith.v1.OriginalResponse
-	(*TranslationAllowedRequest)(nil),  // 8: kith.v1.TranslationAllowedRequest
-	(*TranslationAllowedResponse)(nil), // 9: kith.v1.TranslationAllowedResponse
-	(*SpendTranslationRequest)(nil),    // 10: kith.v1.SpendTranslationRequest
-	(*SpendTranslationResponse)(nil),   // 11: kith.v1.SpendTranslationResponse
-	(*ListProcessorsRequest)(nil),      // 12: kith.v1.ListProcessorsRequest
-	(*ListProcessorsResponse)(nil),     // 13: kith.v1.ListProcessorsResponse
-	(*Processor)(nil),                  // 14: kith.v1.Processor
-	(*TranslationQuota)(nil),           // 15: kith.v1.TranslationQuota
-	(*Processor_Field)(nil),            // 16: kith.v1.Processor.Field
+	(*TranslationCapabilitiesRequest)(nil),  // 0: kith.v1.TranslationCapabilitiesRequest
+	(*TranslationCapabilitiesResponse)(nil), // 1: kith.v1.TranslationCapabilitiesResponse
+	(*TranslateRequest)(nil),                // 2: kith.v1.TranslateRequest
+	(*TranslateResponse)(nil),               // 3: kith.v1.TranslateResponse
+	(*TranscribeRequest)(nil),               // 4: kith.v1.TranscribeRequest
+	(*TranscribeResponse)(nil),              // 5: kith.v1.TranscribeResponse
+	(*OriginalRequest)(nil),                 // 6: kith.v1.OriginalRequest
+	(*OriginalResponse)(nil),                // 7: kith.v1.OriginalResponse
+	(*TranslationAllowedRequest)(nil),       // 8: kith.v1.TranslationAllowedRequest
+	(*TranslationAllowedResponse)(nil),      // 9: kith.v1.TranslationAllowedResponse
+	(*SpendTranslationRequest)(nil),         // 10: kith.v1.SpendTranslationRequest
+	(*SpendTranslationResponse)(nil),        // 11: kith.v1.SpendTranslationResponse
+	(*ListProcessorsRequest)(nil),           // 12: kith.v1.ListProcessorsRequest
+	(*ListProcessorsResponse)(nil),          // 13: kith.v1.ListProcessorsResponse
+	(*Processor)(nil),                       // 14: kith.v1.Processor
+	(*TranslationQuota)(nil),                // 15: kith.v1.TranslationQuota
+	(*Processor_Field)(nil),                 // 16: kith.v1.Processor.Field
 }
 var file_actors_feature_translations_translations_proto_depIdxs = []int32{
-	14, // 0: kith.v1.TranslationOfferResponse.translator:type_name -> kith.v1.Processor
-	14, // 1: kith.v1.TranslationOfferResponse.transcriber:type_name -> kith.v1.Processor
+	14, // 0: kith.v1.TranslationCapabilitiesResponse.translator:type_name -> kith.v1.Processor
+	14, // 1: kith.v1.TranslationCapabilitiesResponse.transcriber:type_name -> kith.v1.Processor
 	14, // 2: kith.v1.ListProcessorsResponse.processors:type_name -> kith.v1.Processor
 	16, // 3: kith.v1.Processor.fields:type_name -> kith.v1.Processor.Field
-	0,  // 4: kith.v1.Translations.Offer:input_type -> kith.v1.TranslationOfferRequest
+	0,  // 4: kith.v1.Translations.Capabilities:input_type -> kith.v1.TranslationCapabilitiesRequest
 	2,  // 5: kith.v1.Translations.Translate:input_type -> kith.v1.TranslateRequest
 	4,  // 6: kith.v1.Translations.Transcribe:input_type -> kith.v1.TranscribeRequest
 	6,  // 7: kith.v1.Translations.Original:input_type -> kith.v1.OriginalRequest
 	8,  // 8: kith.v1.Translations.Allowed:input_type -> kith.v1.TranslationAllowedRequest
 	10, // 9: kith.v1.Translations.Spend:input_type -> kith.v1.SpendTranslationRequest
 	12, // 10: kith.v1.Processors.List:input_type -> kith.v1.ListProcessorsRequest
-	1,  // 11: kith.v1.Translations.Offer:output_type -> kith.v1.TranslationOfferResponse
+	1,  // 11: kith.v1.Translations.Capabilities:output_type -> kith.v1.TranslationCapabilitiesResponse
 	3,  // 12: kith.v1.Translations.Translate:output_type -> kith.v1.TranslateResponse
 	5,  // 13: kith.v1.Translations.Transcribe:output_type -> kith.v1.TranscribeResponse
 	7,  // 14: kith.v1.Translations.Original:output_type -> kith.v1.OriginalResponse

@@ -3,24 +3,24 @@
 
 package pb
 
-func (m *TranslationOfferRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TranslationOfferRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TranslationOfferRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TranslationCapabilitiesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *TranslationCapabilitiesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TranslationCapabilitiesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TranslationOfferRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TranslationOfferRequest) CloneVT() *TranslationOfferRequest {
-	return ProtoClone(m).(*TranslationOfferRequest)
+func (m *TranslationCapabilitiesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TranslationCapabilitiesRequest) CloneVT() *TranslationCapabilitiesRequest {
+	return ProtoClone(m).(*TranslationCapabilitiesRequest)
 }
 
-func (m *TranslationOfferResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TranslationOfferResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TranslationOfferResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TranslationCapabilitiesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *TranslationCapabilitiesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TranslationCapabilitiesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TranslationOfferResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TranslationOfferResponse) CloneVT() *TranslationOfferResponse {
-	return ProtoClone(m).(*TranslationOfferResponse)
+func (m *TranslationCapabilitiesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TranslationCapabilitiesResponse) CloneVT() *TranslationCapabilitiesResponse {
+	return ProtoClone(m).(*TranslationCapabilitiesResponse)
 }
 
 func (m *TranslateRequest) SizeVT() int                { return ProtoSize(m) }

@@ -1248,7 +1248,7 @@ func (*RestoreTribeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{13}
 }
 
-type TribeRecordsRequest struct {
+type MembershipLogRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Only the records of this person; empty: of everybody.
@@ -1258,20 +1258,20 @@ type TribeRecordsRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TribeRecordsRequest) Reset() {
-	*x = TribeRecordsRequest{}
+func (x *MembershipLogRequest) Reset() {
+	*x = MembershipLogRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeRecordsRequest) String() string {
+func (x *MembershipLogRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeRecordsRequest) ProtoMessage() {}
+func (*MembershipLogRequest) ProtoMessage() {}
 
-func (x *TribeRecordsRequest) ProtoReflect() protoreflect.Message {
+func (x *MembershipLogRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1283,40 +1283,40 @@ func (x *TribeRecordsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeRecordsRequest.ProtoReflect.Descriptor instead.
-func (*TribeRecordsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembershipLogRequest.ProtoReflect.Descriptor instead.
+func (*MembershipLogRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *TribeRecordsRequest) GetConversationId() uint64 {
+func (x *MembershipLogRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *TribeRecordsRequest) GetUserId() string {
+func (x *MembershipLogRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *TribeRecordsRequest) GetCursor() string {
+func (x *MembershipLogRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *TribeRecordsRequest) GetLimit() uint32 {
+func (x *MembershipLogRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-type TribeRecordsResponse struct {
+type MembershipLogResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []*TribeRecordItem     `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
@@ -1324,20 +1324,20 @@ type TribeRecordsResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeRecordsResponse) Reset() {
-	*x = TribeRecordsResponse{}
+func (x *MembershipLogResponse) Reset() {
+	*x = MembershipLogResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeRecordsResponse) String() string {
+func (x *MembershipLogResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeRecordsResponse) ProtoMessage() {}
+func (*MembershipLogResponse) ProtoMessage() {}
 
-func (x *TribeRecordsResponse) ProtoReflect() protoreflect.Message {
+func (x *MembershipLogResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1349,19 +1349,19 @@ func (x *TribeRecordsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeRecordsResponse.ProtoReflect.Descriptor instead.
-func (*TribeRecordsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembershipLogResponse.ProtoReflect.Descriptor instead.
+func (*MembershipLogResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *TribeRecordsResponse) GetRecords() []*TribeRecordItem {
+func (x *MembershipLogResponse) GetRecords() []*TribeRecordItem {
 	if x != nil {
 		return x.Records
 	}
 	return nil
 }
 
-func (x *TribeRecordsResponse) GetCursor() string {
+func (x *MembershipLogResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -1826,7 +1826,7 @@ func (*RemoveTribeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{23}
 }
 
-type TribeStandingRequest struct {
+type TribeMemberStatusRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1834,20 +1834,20 @@ type TribeStandingRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TribeStandingRequest) Reset() {
-	*x = TribeStandingRequest{}
+func (x *TribeMemberStatusRequest) Reset() {
+	*x = TribeMemberStatusRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeStandingRequest) String() string {
+func (x *TribeMemberStatusRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeStandingRequest) ProtoMessage() {}
+func (*TribeMemberStatusRequest) ProtoMessage() {}
 
-func (x *TribeStandingRequest) ProtoReflect() protoreflect.Message {
+func (x *TribeMemberStatusRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1859,26 +1859,26 @@ func (x *TribeStandingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeStandingRequest.ProtoReflect.Descriptor instead.
-func (*TribeStandingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use TribeMemberStatusRequest.ProtoReflect.Descriptor instead.
+func (*TribeMemberStatusRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *TribeStandingRequest) GetConversationId() uint64 {
+func (x *TribeMemberStatusRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *TribeStandingRequest) GetUserId() string {
+func (x *TribeMemberStatusRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type TribeStandingResponse struct {
+type TribeMemberStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: they are not a member.
 	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"` // Also what it withholds from them.
@@ -1887,20 +1887,20 @@ type TribeStandingResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeStandingResponse) Reset() {
-	*x = TribeStandingResponse{}
+func (x *TribeMemberStatusResponse) Reset() {
+	*x = TribeMemberStatusResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeStandingResponse) String() string {
+func (x *TribeMemberStatusResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeStandingResponse) ProtoMessage() {}
+func (*TribeMemberStatusResponse) ProtoMessage() {}
 
-func (x *TribeStandingResponse) ProtoReflect() protoreflect.Message {
+func (x *TribeMemberStatusResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1912,26 +1912,26 @@ func (x *TribeStandingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeStandingResponse.ProtoReflect.Descriptor instead.
-func (*TribeStandingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use TribeMemberStatusResponse.ProtoReflect.Descriptor instead.
+func (*TribeMemberStatusResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{25}
 }
 
-func (x *TribeStandingResponse) GetRole() Role {
+func (x *TribeMemberStatusResponse) GetRole() Role {
 	if x != nil {
 		return x.Role
 	}
 	return Role_ROLE_UNSPECIFIED
 }
 
-func (x *TribeStandingResponse) GetDenied() []Right_Kind {
+func (x *TribeMemberStatusResponse) GetDenied() []Right_Kind {
 	if x != nil {
 		return x.Denied
 	}
 	return nil
 }
 
-func (x *TribeStandingResponse) GetModerates() bool {
+func (x *TribeMemberStatusResponse) GetModerates() bool {
 	if x != nil {
 		return x.Moderates
 	}
@@ -1942,8 +1942,8 @@ type TribeAdmitsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Shuts          uint64                 `protobuf:"varint,3,opt,name=shuts,proto3" json:"shuts,omitempty"`       // Only makes it another question: see TribeShuts.
-	Founding       bool                   `protobuf:"varint,4,opt,name=founding,proto3" json:"founding,omitempty"` // Refuse if the caller may not create another group.
+	Generation     uint64                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"` // Only makes it another question: see TribeLeaveCount.
+	Founding       bool                   `protobuf:"varint,4,opt,name=founding,proto3" json:"founding,omitempty"`     // Refuse if the caller may not create another group.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1992,9 +1992,9 @@ func (x *TribeAdmitsRequest) GetUserIds() []string {
 	return nil
 }
 
-func (x *TribeAdmitsRequest) GetShuts() uint64 {
+func (x *TribeAdmitsRequest) GetGeneration() uint64 {
 	if x != nil {
-		return x.Shuts
+		return x.Generation
 	}
 	return 0
 }
@@ -2102,7 +2102,7 @@ func (x *TribeGroupCardRequest) GetConversationId() uint64 {
 	return 0
 }
 
-type AdoptTribeGroupRequest struct {
+type AttachTribeGroupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupId       uint64                 `protobuf:"varint,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
@@ -2110,20 +2110,20 @@ type AdoptTribeGroupRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AdoptTribeGroupRequest) Reset() {
-	*x = AdoptTribeGroupRequest{}
+func (x *AttachTribeGroupRequest) Reset() {
+	*x = AttachTribeGroupRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AdoptTribeGroupRequest) String() string {
+func (x *AttachTribeGroupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AdoptTribeGroupRequest) ProtoMessage() {}
+func (*AttachTribeGroupRequest) ProtoMessage() {}
 
-func (x *AdoptTribeGroupRequest) ProtoReflect() protoreflect.Message {
+func (x *AttachTribeGroupRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2135,45 +2135,45 @@ func (x *AdoptTribeGroupRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AdoptTribeGroupRequest.ProtoReflect.Descriptor instead.
-func (*AdoptTribeGroupRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AttachTribeGroupRequest.ProtoReflect.Descriptor instead.
+func (*AttachTribeGroupRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *AdoptTribeGroupRequest) GetGroupId() uint64 {
+func (x *AttachTribeGroupRequest) GetGroupId() uint64 {
 	if x != nil {
 		return x.GroupId
 	}
 	return 0
 }
 
-func (x *AdoptTribeGroupRequest) GetEnded() bool {
+func (x *AttachTribeGroupRequest) GetEnded() bool {
 	if x != nil {
 		return x.Ended
 	}
 	return false
 }
 
-type AdoptTribeGroupResponse struct {
+type AttachTribeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AdoptTribeGroupResponse) Reset() {
-	*x = AdoptTribeGroupResponse{}
+func (x *AttachTribeGroupResponse) Reset() {
+	*x = AttachTribeGroupResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AdoptTribeGroupResponse) String() string {
+func (x *AttachTribeGroupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AdoptTribeGroupResponse) ProtoMessage() {}
+func (*AttachTribeGroupResponse) ProtoMessage() {}
 
-func (x *AdoptTribeGroupResponse) ProtoReflect() protoreflect.Message {
+func (x *AttachTribeGroupResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2185,8 +2185,8 @@ func (x *AdoptTribeGroupResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AdoptTribeGroupResponse.ProtoReflect.Descriptor instead.
-func (*AdoptTribeGroupResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AttachTribeGroupResponse.ProtoReflect.Descriptor instead.
+func (*AttachTribeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{30}
 }
 
@@ -2342,7 +2342,7 @@ func (*DetachTribeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{34}
 }
 
-type BelongsToTribeRequest struct {
+type SyncTribeMembershipRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Owner          bool                   `protobuf:"varint,2,opt,name=owner,proto3" json:"owner,omitempty"`
@@ -2351,20 +2351,20 @@ type BelongsToTribeRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *BelongsToTribeRequest) Reset() {
-	*x = BelongsToTribeRequest{}
+func (x *SyncTribeMembershipRequest) Reset() {
+	*x = SyncTribeMembershipRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BelongsToTribeRequest) String() string {
+func (x *SyncTribeMembershipRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BelongsToTribeRequest) ProtoMessage() {}
+func (*SyncTribeMembershipRequest) ProtoMessage() {}
 
-func (x *BelongsToTribeRequest) ProtoReflect() protoreflect.Message {
+func (x *SyncTribeMembershipRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2376,52 +2376,52 @@ func (x *BelongsToTribeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BelongsToTribeRequest.ProtoReflect.Descriptor instead.
-func (*BelongsToTribeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncTribeMembershipRequest.ProtoReflect.Descriptor instead.
+func (*SyncTribeMembershipRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{35}
 }
 
-func (x *BelongsToTribeRequest) GetConversationId() uint64 {
+func (x *SyncTribeMembershipRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *BelongsToTribeRequest) GetOwner() bool {
+func (x *SyncTribeMembershipRequest) GetOwner() bool {
 	if x != nil {
 		return x.Owner
 	}
 	return false
 }
 
-func (x *BelongsToTribeRequest) GetFresh() bool {
+func (x *SyncTribeMembershipRequest) GetFresh() bool {
 	if x != nil {
 		return x.Fresh
 	}
 	return false
 }
 
-type BelongsToTribeResponse struct {
+type SyncTribeMembershipResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BelongsToTribeResponse) Reset() {
-	*x = BelongsToTribeResponse{}
+func (x *SyncTribeMembershipResponse) Reset() {
+	*x = SyncTribeMembershipResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BelongsToTribeResponse) String() string {
+func (x *SyncTribeMembershipResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BelongsToTribeResponse) ProtoMessage() {}
+func (*SyncTribeMembershipResponse) ProtoMessage() {}
 
-func (x *BelongsToTribeResponse) ProtoReflect() protoreflect.Message {
+func (x *SyncTribeMembershipResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2433,32 +2433,32 @@ func (x *BelongsToTribeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BelongsToTribeResponse.ProtoReflect.Descriptor instead.
-func (*BelongsToTribeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use SyncTribeMembershipResponse.ProtoReflect.Descriptor instead.
+func (*SyncTribeMembershipResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{36}
 }
 
-type RoomForTribeRequest struct {
+type CheckTribeLimitsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomForTribeRequest) Reset() {
-	*x = RoomForTribeRequest{}
+func (x *CheckTribeLimitsRequest) Reset() {
+	*x = CheckTribeLimitsRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomForTribeRequest) String() string {
+func (x *CheckTribeLimitsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomForTribeRequest) ProtoMessage() {}
+func (*CheckTribeLimitsRequest) ProtoMessage() {}
 
-func (x *RoomForTribeRequest) ProtoReflect() protoreflect.Message {
+func (x *CheckTribeLimitsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2470,19 +2470,19 @@ func (x *RoomForTribeRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomForTribeRequest.ProtoReflect.Descriptor instead.
-func (*RoomForTribeRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckTribeLimitsRequest.ProtoReflect.Descriptor instead.
+func (*CheckTribeLimitsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{37}
 }
 
-func (x *RoomForTribeRequest) GetUserId() string {
+func (x *CheckTribeLimitsRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-type RoomForTribeResponse struct {
+type CheckTribeLimitsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ToJoin        bool                   `protobuf:"varint,1,opt,name=to_join,json=toJoin,proto3" json:"to_join,omitempty"`
 	ToOwn         bool                   `protobuf:"varint,2,opt,name=to_own,json=toOwn,proto3" json:"to_own,omitempty"`
@@ -2490,20 +2490,20 @@ type RoomForTribeResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RoomForTribeResponse) Reset() {
-	*x = RoomForTribeResponse{}
+func (x *CheckTribeLimitsResponse) Reset() {
+	*x = CheckTribeLimitsResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RoomForTribeResponse) String() string {
+func (x *CheckTribeLimitsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RoomForTribeResponse) ProtoMessage() {}
+func (*CheckTribeLimitsResponse) ProtoMessage() {}
 
-func (x *RoomForTribeResponse) ProtoReflect() protoreflect.Message {
+func (x *CheckTribeLimitsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2515,19 +2515,19 @@ func (x *RoomForTribeResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RoomForTribeResponse.ProtoReflect.Descriptor instead.
-func (*RoomForTribeResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use CheckTribeLimitsResponse.ProtoReflect.Descriptor instead.
+func (*CheckTribeLimitsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{38}
 }
 
-func (x *RoomForTribeResponse) GetToJoin() bool {
+func (x *CheckTribeLimitsResponse) GetToJoin() bool {
 	if x != nil {
 		return x.ToJoin
 	}
 	return false
 }
 
-func (x *RoomForTribeResponse) GetToOwn() bool {
+func (x *CheckTribeLimitsResponse) GetToOwn() bool {
 	if x != nil {
 		return x.ToOwn
 	}
@@ -2798,27 +2798,27 @@ func (*TribeNameLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{44}
 }
 
-type TellOfTribeEndRequest struct {
+type NotifyDissolvedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TellOfTribeEndRequest) Reset() {
-	*x = TellOfTribeEndRequest{}
+func (x *NotifyDissolvedRequest) Reset() {
+	*x = NotifyDissolvedRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TellOfTribeEndRequest) String() string {
+func (x *NotifyDissolvedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TellOfTribeEndRequest) ProtoMessage() {}
+func (*NotifyDissolvedRequest) ProtoMessage() {}
 
-func (x *TellOfTribeEndRequest) ProtoReflect() protoreflect.Message {
+func (x *NotifyDissolvedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2830,38 +2830,38 @@ func (x *TellOfTribeEndRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TellOfTribeEndRequest.ProtoReflect.Descriptor instead.
-func (*TellOfTribeEndRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotifyDissolvedRequest.ProtoReflect.Descriptor instead.
+func (*NotifyDissolvedRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{45}
 }
 
-func (x *TellOfTribeEndRequest) GetAfter() uint64 {
+func (x *NotifyDissolvedRequest) GetAfter() uint64 {
 	if x != nil {
 		return x.After
 	}
 	return 0
 }
 
-type TellOfTribeEndResponse struct {
+type NotifyDissolvedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TellOfTribeEndResponse) Reset() {
-	*x = TellOfTribeEndResponse{}
+func (x *NotifyDissolvedResponse) Reset() {
+	*x = NotifyDissolvedResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TellOfTribeEndResponse) String() string {
+func (x *NotifyDissolvedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TellOfTribeEndResponse) ProtoMessage() {}
+func (*NotifyDissolvedResponse) ProtoMessage() {}
 
-func (x *TellOfTribeEndResponse) ProtoReflect() protoreflect.Message {
+func (x *NotifyDissolvedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2873,8 +2873,8 @@ func (x *TellOfTribeEndResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TellOfTribeEndResponse.ProtoReflect.Descriptor instead.
-func (*TellOfTribeEndResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use NotifyDissolvedResponse.ProtoReflect.Descriptor instead.
+func (*NotifyDissolvedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{46}
 }
 
@@ -2950,27 +2950,27 @@ func (*TribeGraceEndsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{48}
 }
 
-type TribeRecordsEndRequest struct {
+type ExpireTribeRecordsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeRecordsEndRequest) Reset() {
-	*x = TribeRecordsEndRequest{}
+func (x *ExpireTribeRecordsRequest) Reset() {
+	*x = ExpireTribeRecordsRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeRecordsEndRequest) String() string {
+func (x *ExpireTribeRecordsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeRecordsEndRequest) ProtoMessage() {}
+func (*ExpireTribeRecordsRequest) ProtoMessage() {}
 
-func (x *TribeRecordsEndRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireTribeRecordsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2982,38 +2982,38 @@ func (x *TribeRecordsEndRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeRecordsEndRequest.ProtoReflect.Descriptor instead.
-func (*TribeRecordsEndRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireTribeRecordsRequest.ProtoReflect.Descriptor instead.
+func (*ExpireTribeRecordsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{49}
 }
 
-func (x *TribeRecordsEndRequest) GetMember() uint32 {
+func (x *ExpireTribeRecordsRequest) GetMember() uint32 {
 	if x != nil {
 		return x.Member
 	}
 	return 0
 }
 
-type TribeRecordsEndResponse struct {
+type ExpireTribeRecordsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeRecordsEndResponse) Reset() {
-	*x = TribeRecordsEndResponse{}
+func (x *ExpireTribeRecordsResponse) Reset() {
+	*x = ExpireTribeRecordsResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeRecordsEndResponse) String() string {
+func (x *ExpireTribeRecordsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeRecordsEndResponse) ProtoMessage() {}
+func (*ExpireTribeRecordsResponse) ProtoMessage() {}
 
-func (x *TribeRecordsEndResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireTribeRecordsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3025,12 +3025,12 @@ func (x *TribeRecordsEndResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeRecordsEndResponse.ProtoReflect.Descriptor instead.
-func (*TribeRecordsEndResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireTribeRecordsResponse.ProtoReflect.Descriptor instead.
+func (*ExpireTribeRecordsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{50}
 }
 
-type TribeShowsFileRequest struct {
+type MayFetchTribeFileRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Ref            string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -3038,20 +3038,20 @@ type TribeShowsFileRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TribeShowsFileRequest) Reset() {
-	*x = TribeShowsFileRequest{}
+func (x *MayFetchTribeFileRequest) Reset() {
+	*x = MayFetchTribeFileRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeShowsFileRequest) String() string {
+func (x *MayFetchTribeFileRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeShowsFileRequest) ProtoMessage() {}
+func (*MayFetchTribeFileRequest) ProtoMessage() {}
 
-func (x *TribeShowsFileRequest) ProtoReflect() protoreflect.Message {
+func (x *MayFetchTribeFileRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3063,46 +3063,46 @@ func (x *TribeShowsFileRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeShowsFileRequest.ProtoReflect.Descriptor instead.
-func (*TribeShowsFileRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayFetchTribeFileRequest.ProtoReflect.Descriptor instead.
+func (*MayFetchTribeFileRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{51}
 }
 
-func (x *TribeShowsFileRequest) GetConversationId() uint64 {
+func (x *MayFetchTribeFileRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *TribeShowsFileRequest) GetRef() string {
+func (x *MayFetchTribeFileRequest) GetRef() string {
 	if x != nil {
 		return x.Ref
 	}
 	return ""
 }
 
-type TribeShowsFileResponse struct {
+type MayFetchTribeFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeShowsFileResponse) Reset() {
-	*x = TribeShowsFileResponse{}
+func (x *MayFetchTribeFileResponse) Reset() {
+	*x = MayFetchTribeFileResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeShowsFileResponse) String() string {
+func (x *MayFetchTribeFileResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeShowsFileResponse) ProtoMessage() {}
+func (*MayFetchTribeFileResponse) ProtoMessage() {}
 
-func (x *TribeShowsFileResponse) ProtoReflect() protoreflect.Message {
+func (x *MayFetchTribeFileResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3114,12 +3114,12 @@ func (x *TribeShowsFileResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeShowsFileResponse.ProtoReflect.Descriptor instead.
-func (*TribeShowsFileResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MayFetchTribeFileResponse.ProtoReflect.Descriptor instead.
+func (*MayFetchTribeFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{52}
 }
 
-func (x *TribeShowsFileResponse) GetYes() bool {
+func (x *MayFetchTribeFileResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
@@ -3693,7 +3693,7 @@ func (x *WaitingReportsResponse) GetAll() *OperatorCases {
 	return nil
 }
 
-type FileReportRequest struct {
+type UpdateReportQueueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Row           *OperatorCase          `protobuf:"bytes,1,opt,name=row,proto3" json:"row,omitempty"`
 	Closed        bool                   `protobuf:"varint,2,opt,name=closed,proto3" json:"closed,omitempty"`
@@ -3701,20 +3701,20 @@ type FileReportRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileReportRequest) Reset() {
-	*x = FileReportRequest{}
+func (x *UpdateReportQueueRequest) Reset() {
+	*x = UpdateReportQueueRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileReportRequest) String() string {
+func (x *UpdateReportQueueRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileReportRequest) ProtoMessage() {}
+func (*UpdateReportQueueRequest) ProtoMessage() {}
 
-func (x *FileReportRequest) ProtoReflect() protoreflect.Message {
+func (x *UpdateReportQueueRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3726,45 +3726,45 @@ func (x *FileReportRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileReportRequest.ProtoReflect.Descriptor instead.
-func (*FileReportRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateReportQueueRequest.ProtoReflect.Descriptor instead.
+func (*UpdateReportQueueRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{62}
 }
 
-func (x *FileReportRequest) GetRow() *OperatorCase {
+func (x *UpdateReportQueueRequest) GetRow() *OperatorCase {
 	if x != nil {
 		return x.Row
 	}
 	return nil
 }
 
-func (x *FileReportRequest) GetClosed() bool {
+func (x *UpdateReportQueueRequest) GetClosed() bool {
 	if x != nil {
 		return x.Closed
 	}
 	return false
 }
 
-type FileReportResponse struct {
+type UpdateReportQueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FileReportResponse) Reset() {
-	*x = FileReportResponse{}
+func (x *UpdateReportQueueResponse) Reset() {
+	*x = UpdateReportQueueResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FileReportResponse) String() string {
+func (x *UpdateReportQueueResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FileReportResponse) ProtoMessage() {}
+func (*UpdateReportQueueResponse) ProtoMessage() {}
 
-func (x *FileReportResponse) ProtoReflect() protoreflect.Message {
+func (x *UpdateReportQueueResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3776,8 +3776,8 @@ func (x *FileReportResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FileReportResponse.ProtoReflect.Descriptor instead.
-func (*FileReportResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use UpdateReportQueueResponse.ProtoReflect.Descriptor instead.
+func (*UpdateReportQueueResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{63}
 }
 
@@ -4333,27 +4333,27 @@ func (*NotifyRemovalResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{75}
 }
 
-type ReportLapsesRequest struct {
+type ExpireReportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReportLapsesRequest) Reset() {
-	*x = ReportLapsesRequest{}
+func (x *ExpireReportRequest) Reset() {
+	*x = ExpireReportRequest{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReportLapsesRequest) String() string {
+func (x *ExpireReportRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReportLapsesRequest) ProtoMessage() {}
+func (*ExpireReportRequest) ProtoMessage() {}
 
-func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
+func (x *ExpireReportRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4365,38 +4365,38 @@ func (x *ReportLapsesRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReportLapsesRequest.ProtoReflect.Descriptor instead.
-func (*ReportLapsesRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireReportRequest.ProtoReflect.Descriptor instead.
+func (*ExpireReportRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{76}
 }
 
-func (x *ReportLapsesRequest) GetCaseId() uint64 {
+func (x *ExpireReportRequest) GetCaseId() uint64 {
 	if x != nil {
 		return x.CaseId
 	}
 	return 0
 }
 
-type ReportLapsesResponse struct {
+type ExpireReportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReportLapsesResponse) Reset() {
-	*x = ReportLapsesResponse{}
+func (x *ExpireReportResponse) Reset() {
+	*x = ExpireReportResponse{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReportLapsesResponse) String() string {
+func (x *ExpireReportResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReportLapsesResponse) ProtoMessage() {}
+func (*ExpireReportResponse) ProtoMessage() {}
 
-func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
+func (x *ExpireReportResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -4408,8 +4408,8 @@ func (x *ReportLapsesResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReportLapsesResponse.ProtoReflect.Descriptor instead.
-func (*ReportLapsesResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ExpireReportResponse.ProtoReflect.Descriptor instead.
+func (*ExpireReportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{77}
 }
 
@@ -5189,29 +5189,29 @@ func (x *TribeGroup) GetBy() uint32 {
 	return 0
 }
 
-// TribeShuts counts how often a group has heard that somebody has left its tribe. The count is part of each question whether
+// TribeLeaveCount counts how often a group has heard that somebody has left its tribe. The count is part of each question whether
 // somebody may join, so an answer from before is not used.
-type TribeShuts struct {
+type TribeLeaveCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Count         uint64                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TribeShuts) Reset() {
-	*x = TribeShuts{}
+func (x *TribeLeaveCount) Reset() {
+	*x = TribeLeaveCount{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TribeShuts) String() string {
+func (x *TribeLeaveCount) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TribeShuts) ProtoMessage() {}
+func (*TribeLeaveCount) ProtoMessage() {}
 
-func (x *TribeShuts) ProtoReflect() protoreflect.Message {
+func (x *TribeLeaveCount) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -5223,12 +5223,12 @@ func (x *TribeShuts) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TribeShuts.ProtoReflect.Descriptor instead.
-func (*TribeShuts) Descriptor() ([]byte, []int) {
+// Deprecated: Use TribeLeaveCount.ProtoReflect.Descriptor instead.
+func (*TribeLeaveCount) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{94}
 }
 
-func (x *TribeShuts) GetCount() uint64 {
+func (x *TribeLeaveCount) GetCount() uint64 {
 	if x != nil {
 		return x.Count
 	}
@@ -5250,7 +5250,7 @@ type ReportCase struct {
 	ItemId       uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // Only of an item of the album at seq.
 	ForOperator  bool                   `protobuf:"varint,11,opt,name=for_operator,json=forOperator,proto3" json:"for_operator,omitempty"`
 	OnlyOperator bool                   `protobuf:"varint,12,opt,name=only_operator,json=onlyOperator,proto3" json:"only_operator,omitempty"` // Moderators do not see it, or not any more.
-	Grave        bool                   `protobuf:"varint,13,opt,name=grave,proto3" json:"grave,omitempty"`                                   // A report has the reason CHILD_SAFETY or ILLEGAL.
+	Severe       bool                   `protobuf:"varint,13,opt,name=severe,proto3" json:"severe,omitempty"`                                 // A report has the reason CHILD_SAFETY or ILLEGAL.
 	Removed      bool                   `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                               // Moderators have removed the content.
 	Forwarded    bool                   `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                           // The case has no copy, and shows the message for as long as it stands.
 	// Only the server has these.
@@ -5374,9 +5374,9 @@ func (x *ReportCase) GetOnlyOperator() bool {
 	return false
 }
 
-func (x *ReportCase) GetGrave() bool {
+func (x *ReportCase) GetSevere() bool {
 	if x != nil {
-		return x.Grave
+		return x.Severe
 	}
 	return false
 }
@@ -5415,8 +5415,8 @@ type OperatorCase struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
 	CaseId         uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	Kind           ReportCase_Kind        `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`       // Of the first report, in Unix milliseconds.
-	Grave          bool                   `protobuf:"varint,5,opt,name=grave,proto3" json:"grave,omitempty"` // As in ReportCase.
+	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`         // Of the first report, in Unix milliseconds.
+	Severe         bool                   `protobuf:"varint,5,opt,name=severe,proto3" json:"severe,omitempty"` // As in ReportCase.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5479,9 +5479,9 @@ func (x *OperatorCase) GetAt() int64 {
 	return 0
 }
 
-func (x *OperatorCase) GetGrave() bool {
+func (x *OperatorCase) GetSevere() bool {
 	if x != nil {
-		return x.Grave
+		return x.Severe
 	}
 	return false
 }
@@ -5489,7 +5489,7 @@ func (x *OperatorCase) GetGrave() bool {
 // OperatorCases counts the cases that wait for the operator.
 type OperatorCases struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Grave         uint32                 `protobuf:"varint,1,opt,name=grave,proto3" json:"grave,omitempty"`
+	Severe        uint32                 `protobuf:"varint,1,opt,name=severe,proto3" json:"severe,omitempty"`
 	Others        uint32                 `protobuf:"varint,2,opt,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5525,9 +5525,9 @@ func (*OperatorCases) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{97}
 }
 
-func (x *OperatorCases) GetGrave() uint32 {
+func (x *OperatorCases) GetSevere() uint32 {
 	if x != nil {
-		return x.Grave
+		return x.Severe
 	}
 	return 0
 }
@@ -5706,28 +5706,28 @@ func (x *SentReport) GetText() string {
 	return ""
 }
 
-// ReportRation has the time of a ration: see user.Ration.
-type ReportRation struct {
+// ReportQuota has the time of a ration: see user.Ration.
+type ReportQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReportRation) Reset() {
-	*x = ReportRation{}
+func (x *ReportQuota) Reset() {
+	*x = ReportQuota{}
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReportRation) String() string {
+func (x *ReportQuota) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReportRation) ProtoMessage() {}
+func (*ReportQuota) ProtoMessage() {}
 
-func (x *ReportRation) ProtoReflect() protoreflect.Message {
+func (x *ReportQuota) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_tribes_tribes_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -5739,12 +5739,12 @@ func (x *ReportRation) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReportRation.ProtoReflect.Descriptor instead.
-func (*ReportRation) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReportQuota.ProtoReflect.Descriptor instead.
+func (*ReportQuota) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{101}
 }
 
-func (x *ReportRation) GetCountsUntil() int64 {
+func (x *ReportQuota) GetCountsUntil() int64 {
 	if x != nil {
 		return x.CountsUntil
 	}
@@ -5940,13 +5940,13 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x16\n" +
-	"\x14RestoreTribeResponse\"\x85\x01\n" +
-	"\x13TribeRecordsRequest\x12'\n" +
+	"\x14RestoreTribeResponse\"\x86\x01\n" +
+	"\x14MembershipLogRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"b\n" +
-	"\x14TribeRecordsResponse\x122\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"c\n" +
+	"\x15MembershipLogResponse\x122\n" +
 	"\arecords\x18\x01 \x03(\v2\x18.kith.v1.TribeRecordItemR\arecords\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"y\n" +
 	"\x0fTribeRecordItem\x12\x17\n" +
@@ -5979,41 +5979,43 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x19\n" +
 	"\bgroup_id\x18\x03 \x01(\x04R\agroupId\x12\x1a\n" +
 	"\bdissolve\x18\x04 \x01(\bR\bdissolve\"\x1a\n" +
-	"\x18RemoveTribeGroupResponse\"X\n" +
-	"\x14TribeStandingRequest\x12'\n" +
+	"\x18RemoveTribeGroupResponse\"\\\n" +
+	"\x18TribeMemberStatusRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x85\x01\n" +
-	"\x15TribeStandingResponse\x12!\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x89\x01\n" +
+	"\x19TribeMemberStatusResponse\x12!\n" +
 	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role\x12+\n" +
 	"\x06denied\x18\x02 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denied\x12\x1c\n" +
-	"\tmoderates\x18\x03 \x01(\bR\tmoderates\"\x8a\x01\n" +
+	"\tmoderates\x18\x03 \x01(\bR\tmoderates\"\x94\x01\n" +
 	"\x12TribeAdmitsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
-	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x14\n" +
-	"\x05shuts\x18\x03 \x01(\x04R\x05shuts\x12\x1a\n" +
+	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x03 \x01(\x04R\n" +
+	"generation\x12\x1a\n" +
 	"\bfounding\x18\x04 \x01(\bR\bfounding\"K\n" +
 	"\x13TribeAdmitsResponse\x12\x1c\n" +
 	"\toutsiders\x18\x01 \x03(\tR\toutsiders\x12\x16\n" +
 	"\x06frozen\x18\x02 \x01(\bR\x06frozen\"@\n" +
 	"\x15TribeGroupCardRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"I\n" +
-	"\x16AdoptTribeGroupRequest\x12\x19\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"J\n" +
+	"\x17AttachTribeGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\x04R\agroupId\x12\x14\n" +
-	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x19\n" +
-	"\x17AdoptTribeGroupResponse\"1\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"\x1a\n" +
+	"\x18AttachTribeGroupResponse\"1\n" +
 	"\x17ReviewTribeGroupRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x1a\n" +
 	"\x18ReviewTribeGroupResponse\"\x19\n" +
 	"\x17DetachTribeGroupRequest\"\x1a\n" +
-	"\x18DetachTribeGroupResponse\"l\n" +
-	"\x15BelongsToTribeRequest\x12'\n" +
+	"\x18DetachTribeGroupResponse\"q\n" +
+	"\x1aSyncTribeMembershipRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\bR\x05owner\x12\x14\n" +
-	"\x05fresh\x18\x03 \x01(\bR\x05fresh\"\x18\n" +
-	"\x16BelongsToTribeResponse\".\n" +
-	"\x13RoomForTribeRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"F\n" +
-	"\x14RoomForTribeResponse\x12\x17\n" +
+	"\x05fresh\x18\x03 \x01(\bR\x05fresh\"\x1d\n" +
+	"\x1bSyncTribeMembershipResponse\"2\n" +
+	"\x17CheckTribeLimitsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"J\n" +
+	"\x18CheckTribeLimitsResponse\x12\x17\n" +
 	"\ato_join\x18\x01 \x01(\bR\x06toJoin\x12\x15\n" +
 	"\x06to_own\x18\x02 \x01(\bR\x05toOwn\",\n" +
 	"\x16TribeNameHolderRequest\x12\x12\n" +
@@ -6027,19 +6029,19 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x16ClaimTribeNameResponse\"*\n" +
 	"\x14TribeNameLostRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
-	"\x15TribeNameLostResponse\"-\n" +
-	"\x15TellOfTribeEndRequest\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\x04R\x05after\"\x18\n" +
-	"\x16TellOfTribeEndResponse\"\x17\n" +
+	"\x15TribeNameLostResponse\".\n" +
+	"\x16NotifyDissolvedRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\"\x19\n" +
+	"\x17NotifyDissolvedResponse\"\x17\n" +
 	"\x15TribeGraceEndsRequest\"\x18\n" +
-	"\x16TribeGraceEndsResponse\"0\n" +
-	"\x16TribeRecordsEndRequest\x12\x16\n" +
-	"\x06member\x18\x01 \x01(\rR\x06member\"\x19\n" +
-	"\x17TribeRecordsEndResponse\"R\n" +
-	"\x15TribeShowsFileRequest\x12'\n" +
+	"\x16TribeGraceEndsResponse\"3\n" +
+	"\x19ExpireTribeRecordsRequest\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member\"\x1c\n" +
+	"\x1aExpireTribeRecordsResponse\"U\n" +
+	"\x18MayFetchTribeFileRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03ref\x18\x02 \x01(\tR\x03ref\"*\n" +
-	"\x16TribeShowsFileResponse\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"-\n" +
+	"\x19MayFetchTribeFileResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x82\x02\n" +
 	"\x11SendReportRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -6081,11 +6083,11 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x16WaitingReportsResponse\x12+\n" +
 	"\x05cases\x18\x01 \x03(\v2\x15.kith.v1.OperatorCaseR\x05cases\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12(\n" +
-	"\x03all\x18\x03 \x01(\v2\x16.kith.v1.OperatorCasesR\x03all\"T\n" +
-	"\x11FileReportRequest\x12'\n" +
+	"\x03all\x18\x03 \x01(\v2\x16.kith.v1.OperatorCasesR\x03all\"[\n" +
+	"\x18UpdateReportQueueRequest\x12'\n" +
 	"\x03row\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x03row\x12\x16\n" +
-	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x14\n" +
-	"\x12FileReportResponse\"\x17\n" +
+	"\x06closed\x18\x02 \x01(\bR\x06closed\"\x1b\n" +
+	"\x19UpdateReportQueueResponse\"\x17\n" +
 	"\x15RemovalNoticesRequest\"J\n" +
 	"\x16RemovalNoticesResponse\x120\n" +
 	"\anotices\x18\x01 \x03(\v2\x16.kith.v1.RemovalNoticeR\anotices\"\x85\x01\n" +
@@ -6113,9 +6115,9 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x14NotifyRemovalRequest\x12.\n" +
 	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice\"\x17\n" +
 	"\x15NotifyRemovalResponse\".\n" +
-	"\x13ReportLapsesRequest\x12\x17\n" +
+	"\x13ExpireReportRequest\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\x04R\x06caseId\"\x16\n" +
-	"\x14ReportLapsesResponse\"/\n" +
+	"\x14ExpireReportResponse\"/\n" +
 	"\fTribeFounded\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name:\v\x92\xb5\x18\a\b\xe0\x04\x10\x02\x18\x01\"\x1b\n" +
 	"\fTribeChanged:\v\x92\xb5\x18\a\b\xe1\x04\x10\x02\x18\x01\"7\n" +
@@ -6168,10 +6170,9 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x06member\x18\x01 \x01(\rR\x06member:M\x9a\xb5\x18I\b\xed\x02\x1a3to list the records of a tribe in the order of time0\x03@\x01J\x01\x06R\x06recordX\x01\"o\n" +
 	"\n" +
 	"TribeGroup\x12\x0e\n" +
-	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"i\n" +
-	"\n" +
-	"TribeShuts\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa5\x05\n" +
+	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"n\n" +
+	"\x0fTribeLeaveCount\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa7\x05\n" +
 	"\n" +
 	"ReportCase\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
@@ -6186,8 +6187,8 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aitem_id\x18\n" +
 	" \x01(\x04R\x06itemId\x12!\n" +
 	"\ffor_operator\x18\v \x01(\bR\vforOperator\x12#\n" +
-	"\ronly_operator\x18\f \x01(\bR\fonlyOperator\x12\x14\n" +
-	"\x05grave\x18\r \x01(\bR\x05grave\x12\x18\n" +
+	"\ronly_operator\x18\f \x01(\bR\fonlyOperator\x12\x16\n" +
+	"\x06severe\x18\r \x01(\bR\x06severe\x12\x18\n" +
 	"\aremoved\x18\x0e \x01(\bR\aremoved\x12\x1c\n" +
 	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x12\n" +
 	"\x04lent\x18\x10 \x03(\x06R\x04lent\x12\x19\n" +
@@ -6202,15 +6203,15 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
 	"ALBUM_ITEM\x10\x05\x12\t\n" +
 	"\x05TRIBE\x10\x06\x12\b\n" +
-	"\x04PAGE\x10\a:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x82\x02\n" +
+	"\x04PAGE\x10\a:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x84\x02\n" +
 	"\fOperatorCase\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
 	"\acase_id\x18\x02 \x01(\x04R\x06caseId\x12,\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05grave\x18\x05 \x01(\bR\x05grave:\\\x9a\xb5\x18X\b\x9c\x04\x1a0to show the operator which reports wait for them0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"~\n" +
-	"\rOperatorCases\x12\x14\n" +
-	"\x05grave\x18\x01 \x01(\rR\x05grave\x12\x16\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06severe\x18\x05 \x01(\bR\x06severe:\\\x9a\xb5\x18X\b\x9c\x04\x1a0to show the operator which reports wait for them0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"\x80\x01\n" +
+	"\rOperatorCases\x12\x16\n" +
+	"\x06severe\x18\x01 \x01(\rR\x06severe\x12\x16\n" +
 	"\x06others\x18\x02 \x01(\rR\x06others:?\x9a\xb5\x18;\b\x9d\x04\x1a0to show the operator which reports wait for them0\x03@\x01X\x01\"\xba\x01\n" +
 	"\bCaseCopy\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x81\x01\x9a\xb5\x18}\b\xf1\x02\x1akto show moderators what was reported, also if its author changes or deletes it; it is deleted with its case0\x03@\x01J\x01\x06R\x02idX\x01\"\xc3\x02\n" +
@@ -6232,22 +6233,24 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aPRIVACY\x10\b\x12\t\n" +
 	"\x05RULES\x10\t\x12\t\n" +
 	"\x05OTHER\x10\n" +
-	":J\x9a\xb5\x18F\b\xf2\x02\x1a-to tell moderators why something was reported0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe6\x01\n" +
+	":J\x9a\xb5\x18F\b\xf2\x02\x1a-to tell moderators why something was reported0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe5\x01\n" +
 	"\n" +
 	"SentReport\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x122\n" +
 	"\x06reason\x18\x03 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text:W\x9a\xb5\x18S\b\xf3\x02\x1a#to count each of their reports once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\vreport_lifer\x02at\"d\n" +
-	"\fReportRation\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:1\x9a\xb5\x18-\b\xf4\x02\x1a\"to limit how much the user reports0\x01@\x01X\x01\"\xa1\x02\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text:V\x9a\xb5\x18R\b\xf3\x02\x1a#to count each of their reports once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\n" +
+	"report_ttlr\x02at\"c\n" +
+	"\vReportQuota\x12!\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:1\x9a\xb5\x18-\b\xf4\x02\x1a\"to limit how much the user reports0\x01@\x01X\x01\"\xa0\x02\n" +
 	"\rRemovalNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12,\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
 	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02at\x18\x06 \x01(\x03R\x02at:d\x9a\xb5\x18`\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\vreport_lifer\x02at2\xe3\x12\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at:c\x9a\xb5\x18_\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\n" +
+	"report_ttlr\x02at2\xc9\x13\n" +
 	"\x06Tribes\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -6255,29 +6258,29 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12f\n" +
 	"\bDissolve\x12\x1d.kith.v1.DissolveTribeRequest\x1a\x1e.kith.v1.DissolveTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
-	"\aRestore\x12\x1c.kith.v1.RestoreTribeRequest\x1a\x1d.kith.v1.RestoreTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12f\n" +
-	"\aRecords\x12\x1c.kith.v1.TribeRecordsRequest\x1a\x1d.kith.v1.TribeRecordsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
+	"\aRestore\x12\x1c.kith.v1.RestoreTribeRequest\x1a\x1d.kith.v1.RestoreTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
+	"\rMembershipLog\x12\x1d.kith.v1.MembershipLogRequest\x1a\x1e.kith.v1.MembershipLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
 	"\vCreateGroup\x12 .kith.v1.CreateTribeGroupRequest\x1a!.kith.v1.CreateTribeGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12c\n" +
 	"\x06Groups\x12\x1b.kith.v1.TribeGroupsRequest\x1a\x1c.kith.v1.TribeGroupsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12q\n" +
-	"\vRemoveGroup\x12 .kith.v1.RemoveTribeGroupRequest\x1a!.kith.v1.RemoveTribeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12i\n" +
-	"\bStanding\x12\x1d.kith.v1.TribeStandingRequest\x1a\x1e.kith.v1.TribeStandingResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\vRemoveGroup\x12 .kith.v1.RemoveTribeGroupRequest\x1a!.kith.v1.RemoveTribeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12u\n" +
+	"\fMemberStatus\x12!.kith.v1.TribeMemberStatusRequest\x1a\".kith.v1.TribeMemberStatusResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
 	"\x06Admits\x12\x1b.kith.v1.TribeAdmitsRequest\x1a\x1c.kith.v1.TribeAdmitsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12d\n" +
-	"\tGroupCard\x12\x1e.kith.v1.TribeGroupCardRequest\x1a\x17.kith.v1.TribeGroupCard\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
-	"\x05Adopt\x12\x1f.kith.v1.AdoptTribeGroupRequest\x1a .kith.v1.AdoptTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
+	"\tGroupCard\x12\x1e.kith.v1.TribeGroupCardRequest\x1a\x17.kith.v1.TribeGroupCard\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12`\n" +
+	"\vAttachGroup\x12 .kith.v1.AttachTribeGroupRequest\x1a!.kith.v1.AttachTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
 	"\x06Review\x12 .kith.v1.ReviewTribeGroupRequest\x1a!.kith.v1.ReviewTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12[\n" +
-	"\x06Detach\x12 .kith.v1.DetachTribeGroupRequest\x1a!.kith.v1.DetachTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12V\n" +
-	"\aBelongs\x12\x1e.kith.v1.BelongsToTribeRequest\x1a\x1f.kith.v1.BelongsToTribeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12[\n" +
-	"\x04Room\x12\x1c.kith.v1.RoomForTribeRequest\x1a\x1d.kith.v1.RoomForTribeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12`\n" +
-	"\x06Holder\x12\x1f.kith.v1.TribeNameHolderRequest\x1a .kith.v1.TribeNameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\x05Claim\x12\x1e.kith.v1.ClaimTribeNameRequest\x1a\x1f.kith.v1.ClaimTribeNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
-	"\x04Lost\x12\x1d.kith.v1.TribeNameLostRequest\x1a\x1e.kith.v1.TribeNameLostResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
-	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
-	"\tTellOfEnd\x12\x1e.kith.v1.TellOfTribeEndRequest\x1a\x1f.kith.v1.TellOfTribeEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
+	"\x06Detach\x12 .kith.v1.DetachTribeGroupRequest\x1a!.kith.v1.DetachTribeGroupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12g\n" +
+	"\x0eSyncMembership\x12#.kith.v1.SyncTribeMembershipRequest\x1a$.kith.v1.SyncTribeMembershipResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12j\n" +
+	"\vCheckLimits\x12 .kith.v1.CheckTribeLimitsRequest\x1a!.kith.v1.CheckTribeLimitsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\n" +
-	"RecordsEnd\x12\x1f.kith.v1.TribeRecordsEndRequest\x1a .kith.v1.TribeRecordsEndResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12h\n" +
-	"\x05Shows\x12\x1e.kith.v1.TribeShowsFileRequest\x1a\x1f.kith.v1.TribeShowsFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\xc5\b\n" +
+	"NameHolder\x12\x1f.kith.v1.TribeNameHolderRequest\x1a .kith.v1.TribeNameHolderResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\tClaimName\x12\x1e.kith.v1.ClaimTribeNameRequest\x1a\x1f.kith.v1.ClaimTribeNameResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12W\n" +
+	"\bNameLost\x12\x1d.kith.v1.TribeNameLostRequest\x1a\x1e.kith.v1.TribeNameLostResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Z\n" +
+	"\tGraceEnds\x12\x1e.kith.v1.TribeGraceEndsRequest\x1a\x1f.kith.v1.TribeGraceEndsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12b\n" +
+	"\x0fNotifyDissolved\x12\x1f.kith.v1.NotifyDissolvedRequest\x1a .kith.v1.NotifyDissolvedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12f\n" +
+	"\rExpireRecords\x12\".kith.v1.ExpireTribeRecordsRequest\x1a#.kith.v1.ExpireTribeRecordsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12u\n" +
+	"\fMayFetchFile\x12!.kith.v1.MayFetchTribeFileRequest\x1a\".kith.v1.MayFetchTribeFileResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x012\xdb\b\n" +
 	"\aReports\x12\\\n" +
 	"\x04Send\x12\x1a.kith.v1.SendReportRequest\x1a\x1b.kith.v1.SendReportResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
 	"\x04List\x12\x1b.kith.v1.ListReportsRequest\x1a\x1c.kith.v1.ListReportsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12d\n" +
@@ -6290,9 +6293,9 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12W\n" +
 	"\x06Remove\x12\x1e.kith.v1.RemoveReportedRequest\x1a\x1f.kith.v1.RemoveReportedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\x06Notify\x12\x1d.kith.v1.NotifyRemovalRequest\x1a\x1e.kith.v1.NotifyRemovalResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12M\n" +
-	"\x04File\x12\x1a.kith.v1.FileReportRequest\x1a\x1b.kith.v1.FileReportResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
-	"\x05Lapse\x12\x1c.kith.v1.ReportLapsesRequest\x1a\x1d.kith.v1.ReportLapsesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
+	"\vUpdateQueue\x12!.kith.v1.UpdateReportQueueRequest\x1a\".kith.v1.UpdateReportQueueResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12S\n" +
+	"\x06Expire\x12\x1c.kith.v1.ExpireReportRequest\x1a\x1d.kith.v1.ExpireReportResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_tribes_tribes_proto_rawDescOnce sync.Once
@@ -6309,119 +6312,119 @@ func file_actors_feature_tribes_tribes_proto_rawDescGZIP() []byte {
 var file_actors_feature_tribes_tribes_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_actors_feature_tribes_tribes_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
 var file_actors_feature_tribes_tribes_proto_goTypes = []any{
-	(TribeRecord_What)(0),            // 0: kith.v1.TribeRecord.What
-	(ReportCase_Kind)(0),             // 1: kith.v1.ReportCase.Kind
-	(CaseReport_Reason)(0),           // 2: kith.v1.CaseReport.Reason
-	(*CreateTribeRequest)(nil),       // 3: kith.v1.CreateTribeRequest
-	(*CreateTribeResponse)(nil),      // 4: kith.v1.CreateTribeResponse
-	(*GetTribeRequest)(nil),          // 5: kith.v1.GetTribeRequest
-	(*GetTribeResponse)(nil),         // 6: kith.v1.GetTribeResponse
-	(*ListTribesRequest)(nil),        // 7: kith.v1.ListTribesRequest
-	(*ListTribesResponse)(nil),       // 8: kith.v1.ListTribesResponse
-	(*TribeCard)(nil),                // 9: kith.v1.TribeCard
-	(*ChangeTribeRequest)(nil),       // 10: kith.v1.ChangeTribeRequest
-	(*TribeTags)(nil),                // 11: kith.v1.TribeTags
-	(*ChangeTribeResponse)(nil),      // 12: kith.v1.ChangeTribeResponse
-	(*DissolveTribeRequest)(nil),     // 13: kith.v1.DissolveTribeRequest
-	(*DissolveTribeResponse)(nil),    // 14: kith.v1.DissolveTribeResponse
-	(*RestoreTribeRequest)(nil),      // 15: kith.v1.RestoreTribeRequest
-	(*RestoreTribeResponse)(nil),     // 16: kith.v1.RestoreTribeResponse
-	(*TribeRecordsRequest)(nil),      // 17: kith.v1.TribeRecordsRequest
-	(*TribeRecordsResponse)(nil),     // 18: kith.v1.TribeRecordsResponse
-	(*TribeRecordItem)(nil),          // 19: kith.v1.TribeRecordItem
-	(*CreateTribeGroupRequest)(nil),  // 20: kith.v1.CreateTribeGroupRequest
-	(*CreateTribeGroupResponse)(nil), // 21: kith.v1.CreateTribeGroupResponse
-	(*TribeGroupsRequest)(nil),       // 22: kith.v1.TribeGroupsRequest
-	(*TribeGroupsResponse)(nil),      // 23: kith.v1.TribeGroupsResponse
-	(*TribeGroupCard)(nil),           // 24: kith.v1.TribeGroupCard
-	(*RemoveTribeGroupRequest)(nil),  // 25: kith.v1.RemoveTribeGroupRequest
-	(*RemoveTribeGroupResponse)(nil), // 26: kith.v1.RemoveTribeGroupResponse
-	(*TribeStandingRequest)(nil),     // 27: kith.v1.TribeStandingRequest
-	(*TribeStandingResponse)(nil),    // 28: kith.v1.TribeStandingResponse
-	(*TribeAdmitsRequest)(nil),       // 29: kith.v1.TribeAdmitsRequest
-	(*TribeAdmitsResponse)(nil),      // 30: kith.v1.TribeAdmitsResponse
-	(*TribeGroupCardRequest)(nil),    // 31: kith.v1.TribeGroupCardRequest
-	(*AdoptTribeGroupRequest)(nil),   // 32: kith.v1.AdoptTribeGroupRequest
-	(*AdoptTribeGroupResponse)(nil),  // 33: kith.v1.AdoptTribeGroupResponse
-	(*ReviewTribeGroupRequest)(nil),  // 34: kith.v1.ReviewTribeGroupRequest
-	(*ReviewTribeGroupResponse)(nil), // 35: kith.v1.ReviewTribeGroupResponse
-	(*DetachTribeGroupRequest)(nil),  // 36: kith.v1.DetachTribeGroupRequest
-	(*DetachTribeGroupResponse)(nil), // 37: kith.v1.DetachTribeGroupResponse
-	(*BelongsToTribeRequest)(nil),    // 38: kith.v1.BelongsToTribeRequest
-	(*BelongsToTribeResponse)(nil),   // 39: kith.v1.BelongsToTribeResponse
-	(*RoomForTribeRequest)(nil),      // 40: kith.v1.RoomForTribeRequest
-	(*RoomForTribeResponse)(nil),     // 41: kith.v1.RoomForTribeResponse
-	(*TribeNameHolderRequest)(nil),   // 42: kith.v1.TribeNameHolderRequest
-	(*TribeNameHolderResponse)(nil),  // 43: kith.v1.TribeNameHolderResponse
-	(*ClaimTribeNameRequest)(nil),    // 44: kith.v1.ClaimTribeNameRequest
-	(*ClaimTribeNameResponse)(nil),   // 45: kith.v1.ClaimTribeNameResponse
-	(*TribeNameLostRequest)(nil),     // 46: kith.v1.TribeNameLostRequest
-	(*TribeNameLostResponse)(nil),    // 47: kith.v1.TribeNameLostResponse
-	(*TellOfTribeEndRequest)(nil),    // 48: kith.v1.TellOfTribeEndRequest
-	(*TellOfTribeEndResponse)(nil),   // 49: kith.v1.TellOfTribeEndResponse
-	(*TribeGraceEndsRequest)(nil),    // 50: kith.v1.TribeGraceEndsRequest
-	(*TribeGraceEndsResponse)(nil),   // 51: kith.v1.TribeGraceEndsResponse
-	(*TribeRecordsEndRequest)(nil),   // 52: kith.v1.TribeRecordsEndRequest
-	(*TribeRecordsEndResponse)(nil),  // 53: kith.v1.TribeRecordsEndResponse
-	(*TribeShowsFileRequest)(nil),    // 54: kith.v1.TribeShowsFileRequest
-	(*TribeShowsFileResponse)(nil),   // 55: kith.v1.TribeShowsFileResponse
-	(*SendReportRequest)(nil),        // 56: kith.v1.SendReportRequest
-	(*SendReportResponse)(nil),       // 57: kith.v1.SendReportResponse
-	(*ListReportsRequest)(nil),       // 58: kith.v1.ListReportsRequest
-	(*ListReportsResponse)(nil),      // 59: kith.v1.ListReportsResponse
-	(*ReportCaseItem)(nil),           // 60: kith.v1.ReportCaseItem
-	(*DecideReportRequest)(nil),      // 61: kith.v1.DecideReportRequest
-	(*DecideReportResponse)(nil),     // 62: kith.v1.DecideReportResponse
-	(*WaitingReportsRequest)(nil),    // 63: kith.v1.WaitingReportsRequest
-	(*WaitingReportsResponse)(nil),   // 64: kith.v1.WaitingReportsResponse
-	(*FileReportRequest)(nil),        // 65: kith.v1.FileReportRequest
-	(*FileReportResponse)(nil),       // 66: kith.v1.FileReportResponse
-	(*RemovalNoticesRequest)(nil),    // 67: kith.v1.RemovalNoticesRequest
-	(*RemovalNoticesResponse)(nil),   // 68: kith.v1.RemovalNoticesResponse
-	(*QuoteReportedRequest)(nil),     // 69: kith.v1.QuoteReportedRequest
-	(*QuoteReportedResponse)(nil),    // 70: kith.v1.QuoteReportedResponse
-	(*MaySendReportRequest)(nil),     // 71: kith.v1.MaySendReportRequest
-	(*MaySendReportResponse)(nil),    // 72: kith.v1.MaySendReportResponse
-	(*ReportSentRequest)(nil),        // 73: kith.v1.ReportSentRequest
-	(*ReportSentResponse)(nil),       // 74: kith.v1.ReportSentResponse
-	(*RemoveReportedRequest)(nil),    // 75: kith.v1.RemoveReportedRequest
-	(*RemoveReportedResponse)(nil),   // 76: kith.v1.RemoveReportedResponse
-	(*NotifyRemovalRequest)(nil),     // 77: kith.v1.NotifyRemovalRequest
-	(*NotifyRemovalResponse)(nil),    // 78: kith.v1.NotifyRemovalResponse
-	(*ReportLapsesRequest)(nil),      // 79: kith.v1.ReportLapsesRequest
-	(*ReportLapsesResponse)(nil),     // 80: kith.v1.ReportLapsesResponse
-	(*TribeFounded)(nil),             // 81: kith.v1.TribeFounded
-	(*TribeChanged)(nil),             // 82: kith.v1.TribeChanged
-	(*TribeDissolving)(nil),          // 83: kith.v1.TribeDissolving
-	(*TribeRestored)(nil),            // 84: kith.v1.TribeRestored
-	(*TribeGroupsChanged)(nil),       // 85: kith.v1.TribeGroupsChanged
-	(*GroupDetached)(nil),            // 86: kith.v1.GroupDetached
-	(*ReportsChanged)(nil),           // 87: kith.v1.ReportsChanged
-	(*ContentRemoved)(nil),           // 88: kith.v1.ContentRemoved
-	(*ReportEscalated)(nil),          // 89: kith.v1.ReportEscalated
-	(*Tribe)(nil),                    // 90: kith.v1.Tribe
-	(*TribeCounts)(nil),              // 91: kith.v1.TribeCounts
-	(*TribeName)(nil),                // 92: kith.v1.TribeName
-	(*OwnTribe)(nil),                 // 93: kith.v1.OwnTribe
-	(*TribeRecord)(nil),              // 94: kith.v1.TribeRecord
-	(*TribeRecordPlace)(nil),         // 95: kith.v1.TribeRecordPlace
-	(*TribeGroup)(nil),               // 96: kith.v1.TribeGroup
-	(*TribeShuts)(nil),               // 97: kith.v1.TribeShuts
-	(*ReportCase)(nil),               // 98: kith.v1.ReportCase
-	(*OperatorCase)(nil),             // 99: kith.v1.OperatorCase
-	(*OperatorCases)(nil),            // 100: kith.v1.OperatorCases
-	(*CaseCopy)(nil),                 // 101: kith.v1.CaseCopy
-	(*CaseReport)(nil),               // 102: kith.v1.CaseReport
-	(*SentReport)(nil),               // 103: kith.v1.SentReport
-	(*ReportRation)(nil),             // 104: kith.v1.ReportRation
-	(*RemovalNotice)(nil),            // 105: kith.v1.RemovalNotice
-	(Conversation_Visibility)(0),     // 106: kith.v1.Conversation.Visibility
-	(JoinRule)(0),                    // 107: kith.v1.JoinRule
-	(*Permissions)(nil),              // 108: kith.v1.Permissions
-	(*Image)(nil),                    // 109: kith.v1.Image
-	(Role)(0),                        // 110: kith.v1.Role
-	(Right_Kind)(0),                  // 111: kith.v1.Right.Kind
-	(*Content)(nil),                  // 112: kith.v1.Content
+	(TribeRecord_What)(0),               // 0: kith.v1.TribeRecord.What
+	(ReportCase_Kind)(0),                // 1: kith.v1.ReportCase.Kind
+	(CaseReport_Reason)(0),              // 2: kith.v1.CaseReport.Reason
+	(*CreateTribeRequest)(nil),          // 3: kith.v1.CreateTribeRequest
+	(*CreateTribeResponse)(nil),         // 4: kith.v1.CreateTribeResponse
+	(*GetTribeRequest)(nil),             // 5: kith.v1.GetTribeRequest
+	(*GetTribeResponse)(nil),            // 6: kith.v1.GetTribeResponse
+	(*ListTribesRequest)(nil),           // 7: kith.v1.ListTribesRequest
+	(*ListTribesResponse)(nil),          // 8: kith.v1.ListTribesResponse
+	(*TribeCard)(nil),                   // 9: kith.v1.TribeCard
+	(*ChangeTribeRequest)(nil),          // 10: kith.v1.ChangeTribeRequest
+	(*TribeTags)(nil),                   // 11: kith.v1.TribeTags
+	(*ChangeTribeResponse)(nil),         // 12: kith.v1.ChangeTribeResponse
+	(*DissolveTribeRequest)(nil),        // 13: kith.v1.DissolveTribeRequest
+	(*DissolveTribeResponse)(nil),       // 14: kith.v1.DissolveTribeResponse
+	(*RestoreTribeRequest)(nil),         // 15: kith.v1.RestoreTribeRequest
+	(*RestoreTribeResponse)(nil),        // 16: kith.v1.RestoreTribeResponse
+	(*MembershipLogRequest)(nil),        // 17: kith.v1.MembershipLogRequest
+	(*MembershipLogResponse)(nil),       // 18: kith.v1.MembershipLogResponse
+	(*TribeRecordItem)(nil),             // 19: kith.v1.TribeRecordItem
+	(*CreateTribeGroupRequest)(nil),     // 20: kith.v1.CreateTribeGroupRequest
+	(*CreateTribeGroupResponse)(nil),    // 21: kith.v1.CreateTribeGroupResponse
+	(*TribeGroupsRequest)(nil),          // 22: kith.v1.TribeGroupsRequest
+	(*TribeGroupsResponse)(nil),         // 23: kith.v1.TribeGroupsResponse
+	(*TribeGroupCard)(nil),              // 24: kith.v1.TribeGroupCard
+	(*RemoveTribeGroupRequest)(nil),     // 25: kith.v1.RemoveTribeGroupRequest
+	(*RemoveTribeGroupResponse)(nil),    // 26: kith.v1.RemoveTribeGroupResponse
+	(*TribeMemberStatusRequest)(nil),    // 27: kith.v1.TribeMemberStatusRequest
+	(*TribeMemberStatusResponse)(nil),   // 28: kith.v1.TribeMemberStatusResponse
+	(*TribeAdmitsRequest)(nil),          // 29: kith.v1.TribeAdmitsRequest
+	(*TribeAdmitsResponse)(nil),         // 30: kith.v1.TribeAdmitsResponse
+	(*TribeGroupCardRequest)(nil),       // 31: kith.v1.TribeGroupCardRequest
+	(*AttachTribeGroupRequest)(nil),     // 32: kith.v1.AttachTribeGroupRequest
+	(*AttachTribeGroupResponse)(nil),    // 33: kith.v1.AttachTribeGroupResponse
+	(*ReviewTribeGroupRequest)(nil),     // 34: kith.v1.ReviewTribeGroupRequest
+	(*ReviewTribeGroupResponse)(nil),    // 35: kith.v1.ReviewTribeGroupResponse
+	(*DetachTribeGroupRequest)(nil),     // 36: kith.v1.DetachTribeGroupRequest
+	(*DetachTribeGroupResponse)(nil),    // 37: kith.v1.DetachTribeGroupResponse
+	(*SyncTribeMembershipRequest)(nil),  // 38: kith.v1.SyncTribeMembershipRequest
+	(*SyncTribeMembershipResponse)(nil), // 39: kith.v1.SyncTribeMembershipResponse
+	(*CheckTribeLimitsRequest)(nil),     // 40: kith.v1.CheckTribeLimitsRequest
+	(*CheckTribeLimitsResponse)(nil),    // 41: kith.v1.CheckTribeLimitsResponse
+	(*TribeNameHolderRequest)(nil),      // 42: kith.v1.TribeNameHolderRequest
+	(*TribeNameHolderResponse)(nil),     // 43: kith.v1.TribeNameHolderResponse
+	(*ClaimTribeNameRequest)(nil),       // 44: kith.v1.ClaimTribeNameRequest
+	(*ClaimTribeNameResponse)(nil),      // 45: kith.v1.ClaimTribeNameResponse
+	(*TribeNameLostRequest)(nil),        // 46: kith.v1.TribeNameLostRequest
+	(*TribeNameLostResponse)(nil),       // 47: kith.v1.TribeNameLostResponse
+	(*NotifyDissolvedRequest)(nil),      // 48: kith.v1.NotifyDissolvedRequest
+	(*NotifyDissolvedResponse)(nil),     // 49: kith.v1.NotifyDissolvedResponse
+	(*TribeGraceEndsRequest)(nil),       // 50: kith.v1.TribeGraceEndsRequest
+	(*TribeGraceEndsResponse)(nil),      // 51: kith.v1.TribeGraceEndsResponse
+	(*ExpireTribeRecordsRequest)(nil),   // 52: kith.v1.ExpireTribeRecordsRequest
+	(*ExpireTribeRecordsResponse)(nil),  // 53: kith.v1.ExpireTribeRecordsResponse
+	(*MayFetchTribeFileRequest)(nil),    // 54: kith.v1.MayFetchTribeFileRequest
+	(*MayFetchTribeFileResponse)(nil),   // 55: kith.v1.MayFetchTribeFileResponse
+	(*SendReportRequest)(nil),           // 56: kith.v1.SendReportRequest
+	(*SendReportResponse)(nil),          // 57: kith.v1.SendReportResponse
+	(*ListReportsRequest)(nil),          // 58: kith.v1.ListReportsRequest
+	(*ListReportsResponse)(nil),         // 59: kith.v1.ListReportsResponse
+	(*ReportCaseItem)(nil),              // 60: kith.v1.ReportCaseItem
+	(*DecideReportRequest)(nil),         // 61: kith.v1.DecideReportRequest
+	(*DecideReportResponse)(nil),        // 62: kith.v1.DecideReportResponse
+	(*WaitingReportsRequest)(nil),       // 63: kith.v1.WaitingReportsRequest
+	(*WaitingReportsResponse)(nil),      // 64: kith.v1.WaitingReportsResponse
+	(*UpdateReportQueueRequest)(nil),    // 65: kith.v1.UpdateReportQueueRequest
+	(*UpdateReportQueueResponse)(nil),   // 66: kith.v1.UpdateReportQueueResponse
+	(*RemovalNoticesRequest)(nil),       // 67: kith.v1.RemovalNoticesRequest
+	(*RemovalNoticesResponse)(nil),      // 68: kith.v1.RemovalNoticesResponse
+	(*QuoteReportedRequest)(nil),        // 69: kith.v1.QuoteReportedRequest
+	(*QuoteReportedResponse)(nil),       // 70: kith.v1.QuoteReportedResponse
+	(*MaySendReportRequest)(nil),        // 71: kith.v1.MaySendReportRequest
+	(*MaySendReportResponse)(nil),       // 72: kith.v1.MaySendReportResponse
+	(*ReportSentRequest)(nil),           // 73: kith.v1.ReportSentRequest
+	(*ReportSentResponse)(nil),          // 74: kith.v1.ReportSentResponse
+	(*RemoveReportedRequest)(nil),       // 75: kith.v1.RemoveReportedRequest
+	(*RemoveReportedResponse)(nil),      // 76: kith.v1.RemoveReportedResponse
+	(*NotifyRemovalRequest)(nil),        // 77: kith.v1.NotifyRemovalRequest
+	(*NotifyRemovalResponse)(nil),       // 78: kith.v1.NotifyRemovalResponse
+	(*ExpireReportRequest)(nil),         // 79: kith.v1.ExpireReportRequest
+	(*ExpireReportResponse)(nil),        // 80: kith.v1.ExpireReportResponse
+	(*TribeFounded)(nil),                // 81: kith.v1.TribeFounded
+	(*TribeChanged)(nil),                // 82: kith.v1.TribeChanged
+	(*TribeDissolving)(nil),             // 83: kith.v1.TribeDissolving
+	(*TribeRestored)(nil),               // 84: kith.v1.TribeRestored
+	(*TribeGroupsChanged)(nil),          // 85: kith.v1.TribeGroupsChanged
+	(*GroupDetached)(nil),               // 86: kith.v1.GroupDetached
+	(*ReportsChanged)(nil),              // 87: kith.v1.ReportsChanged
+	(*ContentRemoved)(nil),              // 88: kith.v1.ContentRemoved
+	(*ReportEscalated)(nil),             // 89: kith.v1.ReportEscalated
+	(*Tribe)(nil),                       // 90: kith.v1.Tribe
+	(*TribeCounts)(nil),                 // 91: kith.v1.TribeCounts
+	(*TribeName)(nil),                   // 92: kith.v1.TribeName
+	(*OwnTribe)(nil),                    // 93: kith.v1.OwnTribe
+	(*TribeRecord)(nil),                 // 94: kith.v1.TribeRecord
+	(*TribeRecordPlace)(nil),            // 95: kith.v1.TribeRecordPlace
+	(*TribeGroup)(nil),                  // 96: kith.v1.TribeGroup
+	(*TribeLeaveCount)(nil),             // 97: kith.v1.TribeLeaveCount
+	(*ReportCase)(nil),                  // 98: kith.v1.ReportCase
+	(*OperatorCase)(nil),                // 99: kith.v1.OperatorCase
+	(*OperatorCases)(nil),               // 100: kith.v1.OperatorCases
+	(*CaseCopy)(nil),                    // 101: kith.v1.CaseCopy
+	(*CaseReport)(nil),                  // 102: kith.v1.CaseReport
+	(*SentReport)(nil),                  // 103: kith.v1.SentReport
+	(*ReportQuota)(nil),                 // 104: kith.v1.ReportQuota
+	(*RemovalNotice)(nil),               // 105: kith.v1.RemovalNotice
+	(Conversation_Visibility)(0),        // 106: kith.v1.Conversation.Visibility
+	(JoinRule)(0),                       // 107: kith.v1.JoinRule
+	(*Permissions)(nil),                 // 108: kith.v1.Permissions
+	(*Image)(nil),                       // 109: kith.v1.Image
+	(Role)(0),                           // 110: kith.v1.Role
+	(Right_Kind)(0),                     // 111: kith.v1.Right.Kind
+	(*Content)(nil),                     // 112: kith.v1.Content
 }
 var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	106, // 0: kith.v1.CreateTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
@@ -6441,14 +6444,14 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	106, // 14: kith.v1.ChangeTribeRequest.visibility:type_name -> kith.v1.Conversation.Visibility
 	107, // 15: kith.v1.ChangeTribeRequest.join_rule:type_name -> kith.v1.JoinRule
 	108, // 16: kith.v1.ChangeTribeRequest.permissions:type_name -> kith.v1.Permissions
-	19,  // 17: kith.v1.TribeRecordsResponse.records:type_name -> kith.v1.TribeRecordItem
+	19,  // 17: kith.v1.MembershipLogResponse.records:type_name -> kith.v1.TribeRecordItem
 	0,   // 18: kith.v1.TribeRecordItem.what:type_name -> kith.v1.TribeRecord.What
 	107, // 19: kith.v1.CreateTribeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
 	24,  // 20: kith.v1.TribeGroupsResponse.groups:type_name -> kith.v1.TribeGroupCard
 	107, // 21: kith.v1.TribeGroupCard.join_rule:type_name -> kith.v1.JoinRule
 	110, // 22: kith.v1.TribeGroupCard.role:type_name -> kith.v1.Role
-	110, // 23: kith.v1.TribeStandingResponse.role:type_name -> kith.v1.Role
-	111, // 24: kith.v1.TribeStandingResponse.denied:type_name -> kith.v1.Right.Kind
+	110, // 23: kith.v1.TribeMemberStatusResponse.role:type_name -> kith.v1.Role
+	111, // 24: kith.v1.TribeMemberStatusResponse.denied:type_name -> kith.v1.Right.Kind
 	2,   // 25: kith.v1.SendReportRequest.reason:type_name -> kith.v1.CaseReport.Reason
 	60,  // 26: kith.v1.ListReportsResponse.cases:type_name -> kith.v1.ReportCaseItem
 	98,  // 27: kith.v1.ReportCaseItem.about:type_name -> kith.v1.ReportCase
@@ -6456,7 +6459,7 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	102, // 29: kith.v1.ReportCaseItem.reports:type_name -> kith.v1.CaseReport
 	99,  // 30: kith.v1.WaitingReportsResponse.cases:type_name -> kith.v1.OperatorCase
 	100, // 31: kith.v1.WaitingReportsResponse.all:type_name -> kith.v1.OperatorCases
-	99,  // 32: kith.v1.FileReportRequest.row:type_name -> kith.v1.OperatorCase
+	99,  // 32: kith.v1.UpdateReportQueueRequest.row:type_name -> kith.v1.OperatorCase
 	105, // 33: kith.v1.RemovalNoticesResponse.notices:type_name -> kith.v1.RemovalNotice
 	98,  // 34: kith.v1.QuoteReportedResponse.about:type_name -> kith.v1.ReportCase
 	112, // 35: kith.v1.QuoteReportedResponse.content:type_name -> kith.v1.Content
@@ -6478,25 +6481,25 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	10,  // 51: kith.v1.Tribes.Change:input_type -> kith.v1.ChangeTribeRequest
 	13,  // 52: kith.v1.Tribes.Dissolve:input_type -> kith.v1.DissolveTribeRequest
 	15,  // 53: kith.v1.Tribes.Restore:input_type -> kith.v1.RestoreTribeRequest
-	17,  // 54: kith.v1.Tribes.Records:input_type -> kith.v1.TribeRecordsRequest
+	17,  // 54: kith.v1.Tribes.MembershipLog:input_type -> kith.v1.MembershipLogRequest
 	20,  // 55: kith.v1.Tribes.CreateGroup:input_type -> kith.v1.CreateTribeGroupRequest
 	22,  // 56: kith.v1.Tribes.Groups:input_type -> kith.v1.TribeGroupsRequest
 	25,  // 57: kith.v1.Tribes.RemoveGroup:input_type -> kith.v1.RemoveTribeGroupRequest
-	27,  // 58: kith.v1.Tribes.Standing:input_type -> kith.v1.TribeStandingRequest
+	27,  // 58: kith.v1.Tribes.MemberStatus:input_type -> kith.v1.TribeMemberStatusRequest
 	29,  // 59: kith.v1.Tribes.Admits:input_type -> kith.v1.TribeAdmitsRequest
 	31,  // 60: kith.v1.Tribes.GroupCard:input_type -> kith.v1.TribeGroupCardRequest
-	32,  // 61: kith.v1.Tribes.Adopt:input_type -> kith.v1.AdoptTribeGroupRequest
+	32,  // 61: kith.v1.Tribes.AttachGroup:input_type -> kith.v1.AttachTribeGroupRequest
 	34,  // 62: kith.v1.Tribes.Review:input_type -> kith.v1.ReviewTribeGroupRequest
 	36,  // 63: kith.v1.Tribes.Detach:input_type -> kith.v1.DetachTribeGroupRequest
-	38,  // 64: kith.v1.Tribes.Belongs:input_type -> kith.v1.BelongsToTribeRequest
-	40,  // 65: kith.v1.Tribes.Room:input_type -> kith.v1.RoomForTribeRequest
-	42,  // 66: kith.v1.Tribes.Holder:input_type -> kith.v1.TribeNameHolderRequest
-	44,  // 67: kith.v1.Tribes.Claim:input_type -> kith.v1.ClaimTribeNameRequest
-	46,  // 68: kith.v1.Tribes.Lost:input_type -> kith.v1.TribeNameLostRequest
+	38,  // 64: kith.v1.Tribes.SyncMembership:input_type -> kith.v1.SyncTribeMembershipRequest
+	40,  // 65: kith.v1.Tribes.CheckLimits:input_type -> kith.v1.CheckTribeLimitsRequest
+	42,  // 66: kith.v1.Tribes.NameHolder:input_type -> kith.v1.TribeNameHolderRequest
+	44,  // 67: kith.v1.Tribes.ClaimName:input_type -> kith.v1.ClaimTribeNameRequest
+	46,  // 68: kith.v1.Tribes.NameLost:input_type -> kith.v1.TribeNameLostRequest
 	50,  // 69: kith.v1.Tribes.GraceEnds:input_type -> kith.v1.TribeGraceEndsRequest
-	48,  // 70: kith.v1.Tribes.TellOfEnd:input_type -> kith.v1.TellOfTribeEndRequest
-	52,  // 71: kith.v1.Tribes.RecordsEnd:input_type -> kith.v1.TribeRecordsEndRequest
-	54,  // 72: kith.v1.Tribes.Shows:input_type -> kith.v1.TribeShowsFileRequest
+	48,  // 70: kith.v1.Tribes.NotifyDissolved:input_type -> kith.v1.NotifyDissolvedRequest
+	52,  // 71: kith.v1.Tribes.ExpireRecords:input_type -> kith.v1.ExpireTribeRecordsRequest
+	54,  // 72: kith.v1.Tribes.MayFetchFile:input_type -> kith.v1.MayFetchTribeFileRequest
 	56,  // 73: kith.v1.Reports.Send:input_type -> kith.v1.SendReportRequest
 	58,  // 74: kith.v1.Reports.List:input_type -> kith.v1.ListReportsRequest
 	61,  // 75: kith.v1.Reports.Decide:input_type -> kith.v1.DecideReportRequest
@@ -6507,33 +6510,33 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	73,  // 80: kith.v1.Reports.Sent:input_type -> kith.v1.ReportSentRequest
 	75,  // 81: kith.v1.Reports.Remove:input_type -> kith.v1.RemoveReportedRequest
 	77,  // 82: kith.v1.Reports.Notify:input_type -> kith.v1.NotifyRemovalRequest
-	65,  // 83: kith.v1.Reports.File:input_type -> kith.v1.FileReportRequest
-	79,  // 84: kith.v1.Reports.Lapse:input_type -> kith.v1.ReportLapsesRequest
+	65,  // 83: kith.v1.Reports.UpdateQueue:input_type -> kith.v1.UpdateReportQueueRequest
+	79,  // 84: kith.v1.Reports.Expire:input_type -> kith.v1.ExpireReportRequest
 	4,   // 85: kith.v1.Tribes.Create:output_type -> kith.v1.CreateTribeResponse
 	6,   // 86: kith.v1.Tribes.Get:output_type -> kith.v1.GetTribeResponse
 	8,   // 87: kith.v1.Tribes.List:output_type -> kith.v1.ListTribesResponse
 	12,  // 88: kith.v1.Tribes.Change:output_type -> kith.v1.ChangeTribeResponse
 	14,  // 89: kith.v1.Tribes.Dissolve:output_type -> kith.v1.DissolveTribeResponse
 	16,  // 90: kith.v1.Tribes.Restore:output_type -> kith.v1.RestoreTribeResponse
-	18,  // 91: kith.v1.Tribes.Records:output_type -> kith.v1.TribeRecordsResponse
+	18,  // 91: kith.v1.Tribes.MembershipLog:output_type -> kith.v1.MembershipLogResponse
 	21,  // 92: kith.v1.Tribes.CreateGroup:output_type -> kith.v1.CreateTribeGroupResponse
 	23,  // 93: kith.v1.Tribes.Groups:output_type -> kith.v1.TribeGroupsResponse
 	26,  // 94: kith.v1.Tribes.RemoveGroup:output_type -> kith.v1.RemoveTribeGroupResponse
-	28,  // 95: kith.v1.Tribes.Standing:output_type -> kith.v1.TribeStandingResponse
+	28,  // 95: kith.v1.Tribes.MemberStatus:output_type -> kith.v1.TribeMemberStatusResponse
 	30,  // 96: kith.v1.Tribes.Admits:output_type -> kith.v1.TribeAdmitsResponse
 	24,  // 97: kith.v1.Tribes.GroupCard:output_type -> kith.v1.TribeGroupCard
-	33,  // 98: kith.v1.Tribes.Adopt:output_type -> kith.v1.AdoptTribeGroupResponse
+	33,  // 98: kith.v1.Tribes.AttachGroup:output_type -> kith.v1.AttachTribeGroupResponse
 	35,  // 99: kith.v1.Tribes.Review:output_type -> kith.v1.ReviewTribeGroupResponse
 	37,  // 100: kith.v1.Tribes.Detach:output_type -> kith.v1.DetachTribeGroupResponse
-	39,  // 101: kith.v1.Tribes.Belongs:output_type -> kith.v1.BelongsToTribeResponse
-	41,  // 102: kith.v1.Tribes.Room:output_type -> kith.v1.RoomForTribeResponse
-	43,  // 103: kith.v1.Tribes.Holder:output_type -> kith.v1.TribeNameHolderResponse
-	45,  // 104: kith.v1.Tribes.Claim:output_type -> kith.v1.ClaimTribeNameResponse
-	47,  // 105: kith.v1.Tribes.Lost:output_type -> kith.v1.TribeNameLostResponse
+	39,  // 101: kith.v1.Tribes.SyncMembership:output_type -> kith.v1.SyncTribeMembershipResponse
+	41,  // 102: kith.v1.Tribes.CheckLimits:output_type -> kith.v1.CheckTribeLimitsResponse
+	43,  // 103: kith.v1.Tribes.NameHolder:output_type -> kith.v1.TribeNameHolderResponse
+	45,  // 104: kith.v1.Tribes.ClaimName:output_type -> kith.v1.ClaimTribeNameResponse
+	47,  // 105: kith.v1.Tribes.NameLost:output_type -> kith.v1.TribeNameLostResponse
 	51,  // 106: kith.v1.Tribes.GraceEnds:output_type -> kith.v1.TribeGraceEndsResponse
-	49,  // 107: kith.v1.Tribes.TellOfEnd:output_type -> kith.v1.TellOfTribeEndResponse
-	53,  // 108: kith.v1.Tribes.RecordsEnd:output_type -> kith.v1.TribeRecordsEndResponse
-	55,  // 109: kith.v1.Tribes.Shows:output_type -> kith.v1.TribeShowsFileResponse
+	49,  // 107: kith.v1.Tribes.NotifyDissolved:output_type -> kith.v1.NotifyDissolvedResponse
+	53,  // 108: kith.v1.Tribes.ExpireRecords:output_type -> kith.v1.ExpireTribeRecordsResponse
+	55,  // 109: kith.v1.Tribes.MayFetchFile:output_type -> kith.v1.MayFetchTribeFileResponse
 	57,  // 110: kith.v1.Reports.Send:output_type -> kith.v1.SendReportResponse
 	59,  // 111: kith.v1.Reports.List:output_type -> kith.v1.ListReportsResponse
 	62,  // 112: kith.v1.Reports.Decide:output_type -> kith.v1.DecideReportResponse
@@ -6544,8 +6547,8 @@ var file_actors_feature_tribes_tribes_proto_depIdxs = []int32{
 	74,  // 117: kith.v1.Reports.Sent:output_type -> kith.v1.ReportSentResponse
 	76,  // 118: kith.v1.Reports.Remove:output_type -> kith.v1.RemoveReportedResponse
 	78,  // 119: kith.v1.Reports.Notify:output_type -> kith.v1.NotifyRemovalResponse
-	66,  // 120: kith.v1.Reports.File:output_type -> kith.v1.FileReportResponse
-	80,  // 121: kith.v1.Reports.Lapse:output_type -> kith.v1.ReportLapsesResponse
+	66,  // 120: kith.v1.Reports.UpdateQueue:output_type -> kith.v1.UpdateReportQueueResponse
+	80,  // 121: kith.v1.Reports.Expire:output_type -> kith.v1.ExpireReportResponse
 	85,  // [85:122] is the sub-list for method output_type
 	48,  // [48:85] is the sub-list for method input_type
 	48,  // [48:48] is the sub-list for extension type_name

@@ -129,24 +129,24 @@ func (m *RestoreTribeResponse) CloneVT() *RestoreTribeResponse {
 	return ProtoClone(m).(*RestoreTribeResponse)
 }
 
-func (m *TribeRecordsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeRecordsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeRecordsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MembershipLogRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MembershipLogRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MembershipLogRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeRecordsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeRecordsRequest) CloneVT() *TribeRecordsRequest {
-	return ProtoClone(m).(*TribeRecordsRequest)
+func (m *MembershipLogRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MembershipLogRequest) CloneVT() *MembershipLogRequest {
+	return ProtoClone(m).(*MembershipLogRequest)
 }
 
-func (m *TribeRecordsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeRecordsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeRecordsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MembershipLogResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MembershipLogResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MembershipLogResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeRecordsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeRecordsResponse) CloneVT() *TribeRecordsResponse {
-	return ProtoClone(m).(*TribeRecordsResponse)
+func (m *MembershipLogResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MembershipLogResponse) CloneVT() *MembershipLogResponse {
+	return ProtoClone(m).(*MembershipLogResponse)
 }
 
 func (m *TribeRecordItem) SizeVT() int                { return ProtoSize(m) }
@@ -225,24 +225,24 @@ func (m *RemoveTribeGroupResponse) CloneVT() *RemoveTribeGroupResponse {
 	return ProtoClone(m).(*RemoveTribeGroupResponse)
 }
 
-func (m *TribeStandingRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeStandingRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeStandingRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TribeMemberStatusRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *TribeMemberStatusRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TribeMemberStatusRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeStandingRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeStandingRequest) CloneVT() *TribeStandingRequest {
-	return ProtoClone(m).(*TribeStandingRequest)
+func (m *TribeMemberStatusRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TribeMemberStatusRequest) CloneVT() *TribeMemberStatusRequest {
+	return ProtoClone(m).(*TribeMemberStatusRequest)
 }
 
-func (m *TribeStandingResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeStandingResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeStandingResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *TribeMemberStatusResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *TribeMemberStatusResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TribeMemberStatusResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeStandingResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeStandingResponse) CloneVT() *TribeStandingResponse {
-	return ProtoClone(m).(*TribeStandingResponse)
+func (m *TribeMemberStatusResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TribeMemberStatusResponse) CloneVT() *TribeMemberStatusResponse {
+	return ProtoClone(m).(*TribeMemberStatusResponse)
 }
 
 func (m *TribeAdmitsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -275,24 +275,24 @@ func (m *TribeGroupCardRequest) CloneVT() *TribeGroupCardRequest {
 	return ProtoClone(m).(*TribeGroupCardRequest)
 }
 
-func (m *AdoptTribeGroupRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AdoptTribeGroupRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AdoptTribeGroupRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AttachTribeGroupRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AttachTribeGroupRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AttachTribeGroupRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AdoptTribeGroupRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AdoptTribeGroupRequest) CloneVT() *AdoptTribeGroupRequest {
-	return ProtoClone(m).(*AdoptTribeGroupRequest)
+func (m *AttachTribeGroupRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AttachTribeGroupRequest) CloneVT() *AttachTribeGroupRequest {
+	return ProtoClone(m).(*AttachTribeGroupRequest)
 }
 
-func (m *AdoptTribeGroupResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AdoptTribeGroupResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AdoptTribeGroupResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AttachTribeGroupResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AttachTribeGroupResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AttachTribeGroupResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *AdoptTribeGroupResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AdoptTribeGroupResponse) CloneVT() *AdoptTribeGroupResponse {
-	return ProtoClone(m).(*AdoptTribeGroupResponse)
+func (m *AttachTribeGroupResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AttachTribeGroupResponse) CloneVT() *AttachTribeGroupResponse {
+	return ProtoClone(m).(*AttachTribeGroupResponse)
 }
 
 func (m *ReviewTribeGroupRequest) SizeVT() int                { return ProtoSize(m) }
@@ -335,44 +335,44 @@ func (m *DetachTribeGroupResponse) CloneVT() *DetachTribeGroupResponse {
 	return ProtoClone(m).(*DetachTribeGroupResponse)
 }
 
-func (m *BelongsToTribeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *BelongsToTribeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *BelongsToTribeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncTribeMembershipRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncTribeMembershipRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncTribeMembershipRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *BelongsToTribeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *BelongsToTribeRequest) CloneVT() *BelongsToTribeRequest {
-	return ProtoClone(m).(*BelongsToTribeRequest)
+func (m *SyncTribeMembershipRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncTribeMembershipRequest) CloneVT() *SyncTribeMembershipRequest {
+	return ProtoClone(m).(*SyncTribeMembershipRequest)
 }
 
-func (m *BelongsToTribeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *BelongsToTribeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *BelongsToTribeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *SyncTribeMembershipResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SyncTribeMembershipResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SyncTribeMembershipResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *BelongsToTribeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *BelongsToTribeResponse) CloneVT() *BelongsToTribeResponse {
-	return ProtoClone(m).(*BelongsToTribeResponse)
+func (m *SyncTribeMembershipResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SyncTribeMembershipResponse) CloneVT() *SyncTribeMembershipResponse {
+	return ProtoClone(m).(*SyncTribeMembershipResponse)
 }
 
-func (m *RoomForTribeRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomForTribeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomForTribeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckTribeLimitsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckTribeLimitsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckTribeLimitsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomForTribeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomForTribeRequest) CloneVT() *RoomForTribeRequest {
-	return ProtoClone(m).(*RoomForTribeRequest)
+func (m *CheckTribeLimitsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckTribeLimitsRequest) CloneVT() *CheckTribeLimitsRequest {
+	return ProtoClone(m).(*CheckTribeLimitsRequest)
 }
 
-func (m *RoomForTribeResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RoomForTribeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RoomForTribeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *CheckTribeLimitsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckTribeLimitsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckTribeLimitsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *RoomForTribeResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RoomForTribeResponse) CloneVT() *RoomForTribeResponse {
-	return ProtoClone(m).(*RoomForTribeResponse)
+func (m *CheckTribeLimitsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckTribeLimitsResponse) CloneVT() *CheckTribeLimitsResponse {
+	return ProtoClone(m).(*CheckTribeLimitsResponse)
 }
 
 func (m *TribeNameHolderRequest) SizeVT() int                { return ProtoSize(m) }
@@ -435,24 +435,24 @@ func (m *TribeNameLostResponse) CloneVT() *TribeNameLostResponse {
 	return ProtoClone(m).(*TribeNameLostResponse)
 }
 
-func (m *TellOfTribeEndRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TellOfTribeEndRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TellOfTribeEndRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotifyDissolvedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyDissolvedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyDissolvedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TellOfTribeEndRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TellOfTribeEndRequest) CloneVT() *TellOfTribeEndRequest {
-	return ProtoClone(m).(*TellOfTribeEndRequest)
+func (m *NotifyDissolvedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyDissolvedRequest) CloneVT() *NotifyDissolvedRequest {
+	return ProtoClone(m).(*NotifyDissolvedRequest)
 }
 
-func (m *TellOfTribeEndResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TellOfTribeEndResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TellOfTribeEndResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *NotifyDissolvedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyDissolvedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyDissolvedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TellOfTribeEndResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TellOfTribeEndResponse) CloneVT() *TellOfTribeEndResponse {
-	return ProtoClone(m).(*TellOfTribeEndResponse)
+func (m *NotifyDissolvedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyDissolvedResponse) CloneVT() *NotifyDissolvedResponse {
+	return ProtoClone(m).(*NotifyDissolvedResponse)
 }
 
 func (m *TribeGraceEndsRequest) SizeVT() int                { return ProtoSize(m) }
@@ -475,44 +475,44 @@ func (m *TribeGraceEndsResponse) CloneVT() *TribeGraceEndsResponse {
 	return ProtoClone(m).(*TribeGraceEndsResponse)
 }
 
-func (m *TribeRecordsEndRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeRecordsEndRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeRecordsEndRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireTribeRecordsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireTribeRecordsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireTribeRecordsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeRecordsEndRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeRecordsEndRequest) CloneVT() *TribeRecordsEndRequest {
-	return ProtoClone(m).(*TribeRecordsEndRequest)
+func (m *ExpireTribeRecordsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireTribeRecordsRequest) CloneVT() *ExpireTribeRecordsRequest {
+	return ProtoClone(m).(*ExpireTribeRecordsRequest)
 }
 
-func (m *TribeRecordsEndResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeRecordsEndResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeRecordsEndResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireTribeRecordsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireTribeRecordsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireTribeRecordsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeRecordsEndResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeRecordsEndResponse) CloneVT() *TribeRecordsEndResponse {
-	return ProtoClone(m).(*TribeRecordsEndResponse)
+func (m *ExpireTribeRecordsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireTribeRecordsResponse) CloneVT() *ExpireTribeRecordsResponse {
+	return ProtoClone(m).(*ExpireTribeRecordsResponse)
 }
 
-func (m *TribeShowsFileRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeShowsFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeShowsFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayFetchTribeFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MayFetchTribeFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayFetchTribeFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeShowsFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeShowsFileRequest) CloneVT() *TribeShowsFileRequest {
-	return ProtoClone(m).(*TribeShowsFileRequest)
+func (m *MayFetchTribeFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayFetchTribeFileRequest) CloneVT() *MayFetchTribeFileRequest {
+	return ProtoClone(m).(*MayFetchTribeFileRequest)
 }
 
-func (m *TribeShowsFileResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *TribeShowsFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *TribeShowsFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *MayFetchTribeFileResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MayFetchTribeFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MayFetchTribeFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *TribeShowsFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *TribeShowsFileResponse) CloneVT() *TribeShowsFileResponse {
-	return ProtoClone(m).(*TribeShowsFileResponse)
+func (m *MayFetchTribeFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MayFetchTribeFileResponse) CloneVT() *MayFetchTribeFileResponse {
+	return ProtoClone(m).(*MayFetchTribeFileResponse)
 }
 
 func (m *SendReportRequest) SizeVT() int                { return ProtoSize(m) }
@@ -601,22 +601,24 @@ func (m *WaitingReportsResponse) CloneVT() *WaitingReportsResponse {
 	return ProtoClone(m).(*WaitingReportsResponse)
 }
 
-func (m *FileReportRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *FileReportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileReportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateReportQueueRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateReportQueueRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateReportQueueRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileReportRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *FileReportRequest) CloneVT() *FileReportRequest { return ProtoClone(m).(*FileReportRequest) }
+func (m *UpdateReportQueueRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateReportQueueRequest) CloneVT() *UpdateReportQueueRequest {
+	return ProtoClone(m).(*UpdateReportQueueRequest)
+}
 
-func (m *FileReportResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *FileReportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *FileReportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *UpdateReportQueueResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *UpdateReportQueueResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UpdateReportQueueResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *FileReportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *FileReportResponse) CloneVT() *FileReportResponse {
-	return ProtoClone(m).(*FileReportResponse)
+func (m *UpdateReportQueueResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UpdateReportQueueResponse) CloneVT() *UpdateReportQueueResponse {
+	return ProtoClone(m).(*UpdateReportQueueResponse)
 }
 
 func (m *RemovalNoticesRequest) SizeVT() int                { return ProtoSize(m) }
@@ -737,24 +739,24 @@ func (m *NotifyRemovalResponse) CloneVT() *NotifyRemovalResponse {
 	return ProtoClone(m).(*NotifyRemovalResponse)
 }
 
-func (m *ReportLapsesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ReportLapsesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReportLapsesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireReportRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireReportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireReportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReportLapsesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReportLapsesRequest) CloneVT() *ReportLapsesRequest {
-	return ProtoClone(m).(*ReportLapsesRequest)
+func (m *ExpireReportRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireReportRequest) CloneVT() *ExpireReportRequest {
+	return ProtoClone(m).(*ExpireReportRequest)
 }
 
-func (m *ReportLapsesResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ReportLapsesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReportLapsesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ExpireReportResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireReportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireReportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ReportLapsesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReportLapsesResponse) CloneVT() *ReportLapsesResponse {
-	return ProtoClone(m).(*ReportLapsesResponse)
+func (m *ExpireReportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireReportResponse) CloneVT() *ExpireReportResponse {
+	return ProtoClone(m).(*ExpireReportResponse)
 }
 
 func (m *TribeFounded) SizeVT() int                                  { return ProtoSize(m) }
@@ -867,11 +869,13 @@ func (m *TribeGroup) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *TribeGroup) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *TribeGroup) CloneVT() *TribeGroup                         { return ProtoClone(m).(*TribeGroup) }
 
-func (m *TribeShuts) SizeVT() int                                  { return ProtoSize(m) }
-func (m *TribeShuts) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *TribeShuts) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *TribeShuts) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *TribeShuts) CloneVT() *TribeShuts                         { return ProtoClone(m).(*TribeShuts) }
+func (m *TribeLeaveCount) SizeVT() int                { return ProtoSize(m) }
+func (m *TribeLeaveCount) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *TribeLeaveCount) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *TribeLeaveCount) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *TribeLeaveCount) CloneVT() *TribeLeaveCount  { return ProtoClone(m).(*TribeLeaveCount) }
 
 func (m *ReportCase) SizeVT() int                                  { return ProtoSize(m) }
 func (m *ReportCase) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
@@ -909,11 +913,11 @@ func (m *SentReport) MarshalToSizedBufferVT(b []byte) (int, error) { return Prot
 func (m *SentReport) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *SentReport) CloneVT() *SentReport                         { return ProtoClone(m).(*SentReport) }
 
-func (m *ReportRation) SizeVT() int                                  { return ProtoSize(m) }
-func (m *ReportRation) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *ReportRation) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *ReportRation) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *ReportRation) CloneVT() *ReportRation                       { return ProtoClone(m).(*ReportRation) }
+func (m *ReportQuota) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ReportQuota) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ReportQuota) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ReportQuota) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ReportQuota) CloneVT() *ReportQuota                        { return ProtoClone(m).(*ReportQuota) }
 
 func (m *RemovalNotice) SizeVT() int                                  { return ProtoSize(m) }
 func (m *RemovalNotice) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

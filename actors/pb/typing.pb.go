@@ -169,26 +169,26 @@ func (*TypeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{1}
 }
 
-type ShunnedRequest struct {
+type BlockedUsersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShunnedRequest) Reset() {
-	*x = ShunnedRequest{}
+func (x *BlockedUsersRequest) Reset() {
+	*x = BlockedUsersRequest{}
 	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShunnedRequest) String() string {
+func (x *BlockedUsersRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShunnedRequest) ProtoMessage() {}
+func (*BlockedUsersRequest) ProtoMessage() {}
 
-func (x *ShunnedRequest) ProtoReflect() protoreflect.Message {
+func (x *BlockedUsersRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_typing_typing_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -200,32 +200,32 @@ func (x *ShunnedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShunnedRequest.ProtoReflect.Descriptor instead.
-func (*ShunnedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use BlockedUsersRequest.ProtoReflect.Descriptor instead.
+func (*BlockedUsersRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{2}
 }
 
-type ShunnedResponse struct {
+type BlockedUsersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []uint64               `protobuf:"varint,1,rep,packed,name=users,proto3" json:"users,omitempty"` // User numbers, sorted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ShunnedResponse) Reset() {
-	*x = ShunnedResponse{}
+func (x *BlockedUsersResponse) Reset() {
+	*x = BlockedUsersResponse{}
 	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ShunnedResponse) String() string {
+func (x *BlockedUsersResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ShunnedResponse) ProtoMessage() {}
+func (*BlockedUsersResponse) ProtoMessage() {}
 
-func (x *ShunnedResponse) ProtoReflect() protoreflect.Message {
+func (x *BlockedUsersResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_typing_typing_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -237,12 +237,12 @@ func (x *ShunnedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ShunnedResponse.ProtoReflect.Descriptor instead.
-func (*ShunnedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use BlockedUsersResponse.ProtoReflect.Descriptor instead.
+func (*BlockedUsersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_typing_typing_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *ShunnedResponse) GetUsers() []uint64 {
+func (x *BlockedUsersResponse) GetUsers() []uint64 {
 	if x != nil {
 		return x.Users
 	}
@@ -305,9 +305,9 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12-\n" +
 	"\bactivity\x18\x03 \x01(\x0e2\x11.kith.v1.ActivityR\bactivity\"\x0e\n" +
-	"\fTypeResponse\"\x10\n" +
-	"\x0eShunnedRequest\"'\n" +
-	"\x0fShunnedResponse\x12\x14\n" +
+	"\fTypeResponse\"\x15\n" +
+	"\x13BlockedUsersRequest\",\n" +
+	"\x14BlockedUsersResponse\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\x04R\x05users\"C\n" +
 	"\x05Typed\x12-\n" +
 	"\bactivity\x18\x01 \x01(\x0e2\x11.kith.v1.ActivityR\bactivity:\v\x92\xb5\x18\a\b\xa0\x01\x10\x03\x18\x01*R\n" +
@@ -315,10 +315,10 @@ const file_actors_feature_typing_typing_proto_rawDesc = "" +
 	"\x14ACTIVITY_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tRECORDING\x10\x01\x12\r\n" +
 	"\tUPLOADING\x10\x02\x12\x0e\n" +
-	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xaa\x01\n" +
+	"\x04IDLE\x10\x03\x1a\x04\xa8\xb5\x18\x012\xb9\x01\n" +
 	"\x06Typing\x12S\n" +
-	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\x12K\n" +
-	"\aShunned\x12\x17.kith.v1.ShunnedRequest\x1a\x18.kith.v1.ShunnedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Type\x12\x14.kith.v1.TypeRequest\x1a\x15.kith.v1.TypeResponse\"\x1e\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id0\x018\xb8\x17@\x01\x12Z\n" +
+	"\fBlockedUsers\x12\x1c.kith.v1.BlockedUsersRequest\x1a\x1d.kith.v1.BlockedUsersResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_typing_typing_proto_rawDescOnce sync.Once
@@ -335,20 +335,20 @@ func file_actors_feature_typing_typing_proto_rawDescGZIP() []byte {
 var file_actors_feature_typing_typing_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_actors_feature_typing_typing_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_actors_feature_typing_typing_proto_goTypes = []any{
-	(Activity)(0),           // 0: kith.v1.Activity
-	(*TypeRequest)(nil),     // 1: kith.v1.TypeRequest
-	(*TypeResponse)(nil),    // 2: kith.v1.TypeResponse
-	(*ShunnedRequest)(nil),  // 3: kith.v1.ShunnedRequest
-	(*ShunnedResponse)(nil), // 4: kith.v1.ShunnedResponse
-	(*Typed)(nil),           // 5: kith.v1.Typed
+	(Activity)(0),                // 0: kith.v1.Activity
+	(*TypeRequest)(nil),          // 1: kith.v1.TypeRequest
+	(*TypeResponse)(nil),         // 2: kith.v1.TypeResponse
+	(*BlockedUsersRequest)(nil),  // 3: kith.v1.BlockedUsersRequest
+	(*BlockedUsersResponse)(nil), // 4: kith.v1.BlockedUsersResponse
+	(*Typed)(nil),                // 5: kith.v1.Typed
 }
 var file_actors_feature_typing_typing_proto_depIdxs = []int32{
 	0, // 0: kith.v1.TypeRequest.activity:type_name -> kith.v1.Activity
 	0, // 1: kith.v1.Typed.activity:type_name -> kith.v1.Activity
 	1, // 2: kith.v1.Typing.Type:input_type -> kith.v1.TypeRequest
-	3, // 3: kith.v1.Typing.Shunned:input_type -> kith.v1.ShunnedRequest
+	3, // 3: kith.v1.Typing.BlockedUsers:input_type -> kith.v1.BlockedUsersRequest
 	2, // 4: kith.v1.Typing.Type:output_type -> kith.v1.TypeResponse
-	4, // 5: kith.v1.Typing.Shunned:output_type -> kith.v1.ShunnedResponse
+	4, // 5: kith.v1.Typing.BlockedUsers:output_type -> kith.v1.BlockedUsersResponse
 	4, // [4:6] is the sub-list for method output_type
 	2, // [2:4] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name

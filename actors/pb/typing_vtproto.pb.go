@@ -54,11 +54,11 @@ func (m *TypeResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *ShunnedRequest) CloneVT() *ShunnedRequest {
+func (m *BlockedUsersRequest) CloneVT() *BlockedUsersRequest {
 	if m == nil {
-		return (*ShunnedRequest)(nil)
+		return (*BlockedUsersRequest)(nil)
 	}
-	r := new(ShunnedRequest)
+	r := new(BlockedUsersRequest)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -66,15 +66,15 @@ func (m *ShunnedRequest) CloneVT() *ShunnedRequest {
 	return r
 }
 
-func (m *ShunnedRequest) CloneMessageVT() proto.Message {
+func (m *BlockedUsersRequest) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *ShunnedResponse) CloneVT() *ShunnedResponse {
+func (m *BlockedUsersResponse) CloneVT() *BlockedUsersResponse {
 	if m == nil {
-		return (*ShunnedResponse)(nil)
+		return (*BlockedUsersResponse)(nil)
 	}
-	r := new(ShunnedResponse)
+	r := new(BlockedUsersResponse)
 	if rhs := m.Users; rhs != nil {
 		tmpContainer := make([]uint64, len(rhs))
 		copy(tmpContainer, rhs)
@@ -87,7 +87,7 @@ func (m *ShunnedResponse) CloneVT() *ShunnedResponse {
 	return r
 }
 
-func (m *ShunnedResponse) CloneMessageVT() proto.Message {
+func (m *BlockedUsersResponse) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -191,7 +191,7 @@ func (m *TypeResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ShunnedRequest) MarshalVT() (dAtA []byte, err error) {
+func (m *BlockedUsersRequest) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -204,12 +204,12 @@ func (m *ShunnedRequest) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ShunnedRequest) MarshalToVT(dAtA []byte) (int, error) {
+func (m *BlockedUsersRequest) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ShunnedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *BlockedUsersRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -224,7 +224,7 @@ func (m *ShunnedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *ShunnedResponse) MarshalVT() (dAtA []byte, err error) {
+func (m *BlockedUsersResponse) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -237,12 +237,12 @@ func (m *ShunnedResponse) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *ShunnedResponse) MarshalToVT(dAtA []byte) (int, error) {
+func (m *BlockedUsersResponse) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *ShunnedResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *BlockedUsersResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -345,7 +345,7 @@ func (m *TypeResponse) SizeVT() (n int) {
 	return n
 }
 
-func (m *ShunnedRequest) SizeVT() (n int) {
+func (m *BlockedUsersRequest) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -355,7 +355,7 @@ func (m *ShunnedRequest) SizeVT() (n int) {
 	return n
 }
 
-func (m *ShunnedResponse) SizeVT() (n int) {
+func (m *BlockedUsersResponse) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -557,7 +557,7 @@ func (m *TypeResponse) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ShunnedRequest) UnmarshalVT(dAtA []byte) error {
+func (m *BlockedUsersRequest) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -580,10 +580,10 @@ func (m *ShunnedRequest) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ShunnedRequest: wiretype end group for non-group")
+			return fmt.Errorf("proto: BlockedUsersRequest: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ShunnedRequest: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: BlockedUsersRequest: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:
@@ -608,7 +608,7 @@ func (m *ShunnedRequest) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *ShunnedResponse) UnmarshalVT(dAtA []byte) error {
+func (m *BlockedUsersResponse) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -631,10 +631,10 @@ func (m *ShunnedResponse) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: ShunnedResponse: wiretype end group for non-group")
+			return fmt.Errorf("proto: BlockedUsersResponse: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: ShunnedResponse: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: BlockedUsersResponse: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		case 1:

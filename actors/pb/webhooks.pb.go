@@ -242,7 +242,7 @@ func (x *ShowWebhookResponse) GetSetting() *WebhookSetting {
 type WebhookSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
-	Under         uint64                 `protobuf:"varint,2,opt,name=under,proto3" json:"under,omitempty"`                               // The tribe or the page of a thread, or the tribe of a group.
+	ParentId      uint64                 `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`         // The tribe or the page of a thread, or the tribe of a group.
 	Post          uint64                 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`                                 // Of a thread.
 	Readers       Readers_Kind           `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.v1.Readers_Kind" json:"readers,omitempty"` // Of a post, or of that of a thread.
 	unknownFields protoimpl.UnknownFields
@@ -286,9 +286,9 @@ func (x *WebhookSetting) GetType() Conversation_Type {
 	return Conversation_TYPE_UNSPECIFIED
 }
 
-func (x *WebhookSetting) GetUnder() uint64 {
+func (x *WebhookSetting) GetParentId() uint64 {
 	if x != nil {
-		return x.Under
+		return x.ParentId
 	}
 	return 0
 }
@@ -454,10 +454,10 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vhidden_from\x18\x04 \x03(\tR\n" +
 	"hiddenFrom\x121\n" +
-	"\asetting\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\x9b\x01\n" +
+	"\asetting\x18\x05 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\xa2\x01\n" +
 	"\x0eWebhookSetting\x12.\n" +
-	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x14\n" +
-	"\x05under\x18\x02 \x01(\x04R\x05under\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x1b\n" +
+	"\tparent_id\x18\x02 \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\x03 \x01(\x04R\x04post\x12/\n" +
 	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xaf\x01\n" +
 	"\x13CheckMessageRequest\x12'\n" +

@@ -48,13 +48,13 @@ func (d *driver) collect() {
 			for _, user := range people {
 				who := entity.UserCaller(a.in.Tenant, user, d.pick(devices...))
 				if d.one(2) {
-					d.planOwn(who, &pb.PleadRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
+					d.planOwn(who, &pb.RequestRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
 				}
 			}
 			d.planOwn(a.by, &pb.AlbumItemsRequest{ConversationId: a.in.ID, Seq: a.seq})
 			if !d.one(4) {
 				d.planOwn(a.by, []proto.Message{
-					&pb.KeepAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
+					&pb.DeclineRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
 					&pb.RemoveAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
 					&pb.CaptionAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id, Caption: d.text("caption")},
 					&pb.ChangeAlbumRequest{ConversationId: a.in.ID, Seq: a.seq, CoverId: &id, Title: new(d.text("title"))},

@@ -97,7 +97,7 @@ func (d *driver) respond() {
 }
 
 func (d *driver) settled(a admission, text string) *entity.Call {
-	return d.own(a.asker, &pb.SettleQuestionRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
+	return d.own(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
 }
 
 // attempt plans the calls of the follower, and what people do meanwhile.
@@ -106,7 +106,7 @@ func (d *driver) attempt(seq uint64, q *question) {
 	server, asker := entity.Caller{Tenant: tenant}, person(tenant, q.asker)
 	d.planned = append(d.planned, d.own(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}),
 		d.own(asker, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq, InGroup: d.talk.group}),
-		d.own(asker, &pb.TalkRequest{ConversationId: id, Question: seq}))
+		d.own(asker, &pb.AssistantHistoryRequest{ConversationId: id, Question: seq}))
 	next := &pb.WriteAnswerRequest{ConversationId: id, Question: seq, Attempt: q.attempt + 1, Receipt: &pb.AnswerReceipt{Model: "small"}}
 	for left := d.w.rng.IntN(3); left >= 0; left-- {
 		if next.Text = d.piece(); d.one(8) {
@@ -142,7 +142,7 @@ func (d *driver) interfere(asker entity.Caller, seq uint64) {
 		d.own(asker, &pb.WithdrawConsentRequest{Purpose: "assistants"}),
 		d.own(asker, &pb.RevokeGrantRequest{Id: d.w.check.oracle.logs[asker.Ref()]}), // A grant has the seq of its event.
 		d.own(person(asker.Tenant, d.talk.owner()), &pb.RemoveRequest{ConversationId: id, UserId: d.pick(asker.User, assistant)}),
-		d.own(other, &pb.AnsweringRequest{ConversationId: id}),
+		d.own(other, &pb.OpenAnswersRequest{ConversationId: id}),
 		d.own(other, &pb.AnswerTextRequest{ConversationId: id, Seq: seq}),
 		d.own(asker, &pb.AnswerReceiptRequest{ConversationId: id, Seq: seq}),
 	}
@@ -210,7 +210,7 @@ func (o *oracle) consulted(t *talk, e *entity.Event, body proto.Message) {
 		} else if t.asksAssistant(b) {
 			t.questions[e.Seq] = &question{asker: e.By}
 		}
-	case *pb.AnswerAwaited:
+	case *pb.AnswerPending:
 		if q := t.questions[b.Question]; q == nil || q.ended {
 			problem = "that is no open question"
 		}
@@ -270,8 +270,8 @@ func (t *talk) answered(seq uint64, m *pb.MessageSent) string {
 // wrongOfAssistant describes the error in the reply to a query about answers, or of what a model is shown, or returns "".
 func (t *talk) wrongOfAssistant(c *entity.Call, reply proto.Message) string {
 	switch reply := reply.(type) {
-	case *pb.AnsweringResponse:
-		if !slices.EqualFunc(reply.Answers, t.awaited(), func(a *pb.AnsweringItem, seq uint64) bool {
+	case *pb.OpenAnswersResponse:
+		if !slices.EqualFunc(reply.Answers, t.awaited(), func(a *pb.OpenAnswerItem, seq uint64) bool {
 			return a.Question == seq && a.Attempt == t.questions[seq].attempt && a.Length == units(t.questions[seq].text)
 		}) {
 			return fmt.Sprintf("the open questions are %v, or an answer has come to another point", t.awaited())
@@ -354,7 +354,7 @@ func (d *driver) confideQuestions(who entity.Caller) (next *pb.WriteAnswerReques
 	do(d.own(who, &pb.GiveConsentRequest{Purpose: "improve_assistants", Version: 1}))
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
 		do(d.own(who, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(canary)}))
-		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // AnswerAwaited follows it.
+		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // AnswerPending follows it.
 		do(d.own(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}))
 		use := uint64(d.w.core.Now().UnixMilli())
 		do(d.own(who, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq}))

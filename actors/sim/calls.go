@@ -137,7 +137,7 @@ func (d *driver) again(old *entity.Call) *entity.Call {
 // because these decide who receives and reads everything else.
 func (d *driver) method() *entity.Method {
 	methods := slices.DeleteFunc(d.w.reg.Methods(), func(m *entity.Method) bool {
-		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdle") && !d.w.check.blind // See erase.
+		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.blind // See erase.
 	})
 	if d.one(3) {
 		methods = slices.DeleteFunc(methods, func(m *entity.Method) bool { return m.Feature != "groups" })

@@ -263,9 +263,9 @@ func (c *checker) answers(questions []*entity.PendingAsk) {
 	for _, q := range questions {
 		want := c.w.reg.Query(c.withStamp(), &entity.Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}, c.asker(q.To))
 		out := q.Outcome()
-		if lent, ok := out.Reply.(*pb.LendResponse); ok && !c.blind {
+		if lent, ok := out.Reply.(*pb.ReadForForwardResponse); ok && !c.blind {
 			for i, m := range lent.Messages {
-				c.oracle.lent(q.To, q.Caller.User, q.Req.(*pb.LendRequest).Seqs[i], m.Content)
+				c.oracle.lent(q.To, q.Caller.User, q.Req.(*pb.ReadForForwardRequest).Seqs[i], m.Content)
 			}
 		}
 		if got := Format(out); got != Format(want) {

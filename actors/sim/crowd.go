@@ -26,7 +26,7 @@ func (d *driver) gather() {
 		if d.talk.roles[user] >= pb.Role_ADMIN {
 			d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
 			guest := d.pick(people...) // They are added or invited, as they choose.
-			d.plan(guest, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience(1 + d.w.rng.IntN(2))})
+			d.plan(guest, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience(1 + d.w.rng.IntN(2))})
 			d.plan(user, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{guest}})
 		}
 	}
@@ -67,7 +67,7 @@ func (d *driver) spurn() {
 	if host < 0 || guest < 0 {
 		return
 	}
-	d.plan(all[guest], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_INVITE, Audience: pb.Audience_FRIENDS})
+	d.plan(all[guest], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience_FRIENDS})
 	d.pause()
 	d.plan(all[host], "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{all[guest]}})
 	d.pause()

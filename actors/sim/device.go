@@ -240,7 +240,7 @@ func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog
 			}
 		}
 		at = e.Seq
-		if _, veiled := body.(*pb.Veiled); veiled != (t.veils(e.Seq) && t.within(user, e.Seq)) {
+		if _, veiled := body.(*pb.Stub); veiled != (t.veils(e.Seq) && t.within(user, e.Seq)) {
 			return fmt.Sprintf("wrong %s %d: a sync has veils in place of the posts that are not for all, and of nothing else", name, e.Seq)
 		} else if veiled {
 			continue

@@ -22,7 +22,7 @@ func (o *oracle) wrongFed(c *entity.Call, posts []*pb.PostItem) string {
 }
 
 // wrongFound checks that nothing is found that is hidden from the caller.
-func (o *oracle) wrongFound(c *entity.Call, all []*pb.Discovered) string {
+func (o *oracle) wrongFound(c *entity.Call, all []*pb.DiscoveryItem) string {
 	tenant, user := c.To.Tenant, c.Caller.User
 	for _, found := range all {
 		if owner := found.Person.GetUserId(); owner != "" {
@@ -50,7 +50,7 @@ func (d *driver) discover() {
 		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
 		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
 		&pb.RecommendRequest{District: "851fb467fffffff"}, &pb.DismissRecommendedRequest{ConversationId: 7},
-		&pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},
+		&pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},
 	} {
 		d.planned = append(d.planned, d.own(who, req))
 	}
@@ -58,7 +58,7 @@ func (d *driver) discover() {
 
 // browse lets somebody read their feed, and look at all that can be found.
 func (d *driver) browse(me entity.Caller) {
-	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{}}} {
+	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}} {
 		c := d.own(me, req)
 		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To))
 		d.w.check.oracle.answer(c, entity.Result{Reply: out.Reply, Err: out.Err})

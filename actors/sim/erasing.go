@@ -92,7 +92,7 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	text := pb.TextContent(canary)
 	name := canary
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
-	d.submit(who, "Logins.Keep", &pb.KeepCredentialRequest{Proved: &pb.Proved{Credential: &pb.Credential{Way: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})
+	d.submit(who, "Logins.StoreCredential", &pb.StoreCredentialRequest{Proved: &pb.VerifiedProof{Credential: &pb.Credential{Method: pb.Credential_MAIL, Name: "+" + who.User, Label: canary}}})
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
 	d.submit(who, "Accessories.Pair", &pb.PairAccessoryRequest{Fingerprint: []byte(canary + canary), Name: canary})
 	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
@@ -103,7 +103,7 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
 		them := entity.UserCaller(who.Tenant, other, who.Device)
 		d.submit(them, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: canary})
-		d.submit(who, "Friends.Ask", &pb.AskFriendRequest{UserId: other, Text: canary})
+		d.submit(who, "Friends.SendRequest", &pb.SendFriendRequest{UserId: other, Text: canary})
 		d.submit(who, "Directs.Open", &pb.OpenDirectRequest{UserId: other})
 	}
 	for _, t := range d.talks() {

@@ -54,7 +54,7 @@ func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outc
 			p.overtaken[ref] = true
 		}
 		for _, t := range tells {
-			if req, ok := t.Call.Req.(*pb.ShelveRequest); ok {
+			if req, ok := t.Call.Req.(*pb.RetainBlobRequest); ok {
 				p.objects[req.Object] = true
 			}
 		}
@@ -82,7 +82,7 @@ func (p *depot) called(call *entity.Call, reply proto.Message) {
 		complete = req.Ref
 	case *pb.DeleteFileRequest:
 		deleted = req.Ref
-	case *pb.JudgeFileRequest:
+	case *pb.RecordScanRequest:
 		if req.Refused {
 			deleted = req.Ref
 		}
@@ -157,7 +157,7 @@ func (d *driver) complete(u *upload) {
 
 func (d *driver) send(u *upload) {
 	if d.one(2) {
-		d.planOwn(u.by, &pb.JudgeFileRequest{Ref: u.ref, Refused: d.one(8)})
+		d.planOwn(u.by, &pb.RecordScanRequest{Ref: u.ref, Refused: d.one(8)})
 	}
 	for _, t := range d.talks() {
 		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && !d.one(3) {
@@ -181,7 +181,7 @@ func (d *driver) planOwn(who entity.Caller, req proto.Message) {
 }
 
 func finished(ref, content string) *pb.FinishFileRequest {
-	return &pb.FinishFileRequest{Ref: ref, Hash: []byte(content), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: "image/png", Bytes: 9}}
+	return &pb.FinishFileRequest{Ref: ref, Hash: []byte(content), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: "image/png", Bytes: 9}}
 }
 
 // picture returns a content with the file, as the server completes it.

@@ -28,7 +28,7 @@ func (d *driver) meet() {
 		d.try(method.Feature)
 		req := method.New()
 		d.fill(req.ProtoReflect(), 0)
-		if ask, ok := req.(*pb.AskFriendRequest); ok && !d.one(4) {
+		if ask, ok := req.(*pb.SendFriendRequest); ok && !d.one(4) {
 			ask.Answers = nil // Most people ask no questions.
 		}
 		if about := req.ProtoReflect().Descriptor().Fields().ByName("user_id"); about != nil {
@@ -38,9 +38,9 @@ func (d *driver) meet() {
 	}
 	for range 1 + d.w.rng.IntN(4) {
 		who := d.w.rng.IntN(2)
-		decide(who, "Friends.Ask")
+		decide(who, "Friends.SendRequest")
 		for range d.w.rng.IntN(3) {
-			decide(d.w.rng.IntN(2), d.pick("Friends.Ask", "Friends.Decline", "Friends.Withdraw", "Friends.Remove", "Friends.SetRules"))
+			decide(d.w.rng.IntN(2), d.pick("Friends.SendRequest", "Friends.Decline", "Friends.Withdraw", "Friends.Remove", "Friends.SetRules"))
 		}
 		decide(1-who, "Friends.Accept")
 		decide(who, "Friends.Tag")
@@ -48,7 +48,7 @@ func (d *driver) meet() {
 	}
 	who := d.w.rng.IntN(2) // Somebody blocks a person who is just becoming their friend.
 	d.planFor(t, pair[who], "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
-	decide(1-who, "Friends.Ask")
+	decide(1-who, "Friends.SendRequest")
 	decide(who, "Privacy.Block")
 }
 

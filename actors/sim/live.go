@@ -45,7 +45,7 @@ func (d *driver) walkOn() {
 			tr.planned, d.talk = true, t
 			move := &pb.MoveLiveRequest{ConversationId: id, Seq: seq, NearM: 500, Point: &pb.LivePoint{Latitude: 48 + d.w.rng.Float64()/200}}
 			end := []proto.Message{
-				&pb.LiveNowRequest{ConversationId: id}, &pb.StopLiveRequest{ConversationId: id, Seq: seq}, &pb.RevokeRequest{ConversationId: id, Seq: seq},
+				&pb.ListLiveRequest{ConversationId: id}, &pb.StopLiveRequest{ConversationId: id, Seq: seq}, &pb.RevokeRequest{ConversationId: id, Seq: seq},
 				&pb.WithdrawConsentRequest{Purpose: "live_location"}, &pb.OwnLiveRequest{}, &pb.LeaveRequest{ConversationId: id},
 			}
 			if late := d.pick(people...); t.group && late != tr.by.User && d.one(2) {
@@ -54,7 +54,7 @@ func (d *driver) walkOn() {
 			}
 			d.planned = append(d.planned, d.own(tr.by, move), nil, d.own(tr.by, end[d.w.rng.IntN(len(end))]), nil)
 			for _, user := range people {
-				d.plan(user, "Live.Now", &pb.LiveNowRequest{ConversationId: id})
+				d.plan(user, "Live.List", &pb.ListLiveRequest{ConversationId: id})
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func (t *talk) wrongMove(e *entity.Event) string {
 	return ""
 }
 
-func (t *talk) wrongLive(user string, reply *pb.LiveNowResponse) string {
+func (t *talk) wrongLive(user string, reply *pb.ListLiveResponse) string {
 	for _, item := range reply.Live {
 		if problem := t.wrongPoint(user, item.Seq); item.Point != nil && problem != "" {
 			return problem

@@ -94,7 +94,7 @@ func (t *talk) organised(c *entity.Call, reply proto.Message) {
 		}}}
 	case *pb.AnswerMeetupRequest:
 		all[req.Seq].answered(max(1, req.Date), c.Caller.User, req)
-	case *pb.TurnAwayRequest:
+	case *pb.RemoveAttendeeRequest:
 		all[req.Seq].answered(max(1, req.Date), req.UserId, nil)
 	}
 }
@@ -246,7 +246,7 @@ func (d *driver) organise() {
 	}
 	req := d.meetup(d.talk.ref.ID, "The pier")
 	if d.one(3) {
-		req.Repetition = &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}
+		req.Recurrence = &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 2}
 	}
 	if d.one(3) {
 		req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
@@ -289,13 +289,13 @@ func (d *driver) rush() {
 	d.planOneOf(t.said[seq].by,
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
-		&pb.TurnAwayRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
+		&pb.RemoveAttendeeRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
 		&pb.MoveMeetupRequest{ConversationId: id, Seq: seq, Starts: later.Starts, Ends: later.Ends})
 	d.pause()
 	for _, user := range all[1:] {
 		d.planOneOf(user, &pb.GetMeetupRequest{ConversationId: id, Seq: seq}, &pb.ListMeetupsRequest{ConversationId: id}, &pb.MyMeetupsRequest{})
 	}
-	d.planOneOf(all[1], &pb.MeetupPeopleRequest{ConversationId: id, Seq: seq}, &pb.DownloadMeetupRequest{ConversationId: id, Seq: seq})
+	d.planOneOf(all[1], &pb.MeetupAttendeesRequest{ConversationId: id, Seq: seq}, &pb.DownloadMeetupRequest{ConversationId: id, Seq: seq})
 	if d.one(8) {
 		d.planOneOf(t.said[seq].by, &pb.CancelMeetupRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
 	}

@@ -202,7 +202,7 @@ func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Env, out *enti
 	case *pb.ViewRequest:
 		blocks := false
 		for _, q := range turn.Answers {
-			said, _ := q.Outcome().Reply.(*pb.AvoidsResponse)
+			said, _ := q.Outcome().Reply.(*pb.HasBlockedResponse)
 			blocks = blocks || said.GetYes()
 		}
 		return func() {

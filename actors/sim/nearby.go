@@ -77,7 +77,7 @@ func (d *driver) compareDistricts() {
 	for _, user := range people {
 		who := d.signer(user)
 		d.w.reg.WithView(d.w.check.durable, who, d.w.check.asker(who.Ref()), func(v *entity.View) {
-			if row, ok := entity.OneRow[pb.Shown]().Get(v); ok {
+			if row, ok := entity.OneRow[pb.NearbyPosition]().Get(v); ok {
 				want = append(want, user+" in "+row.Area)
 			}
 		})

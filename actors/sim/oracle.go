@@ -400,9 +400,9 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongMeetups(c.Caller, reply.Meetup)
 	case interface{ GetMeetups() []*pb.MeetupItem }:
 		problem = o.wrongMeetups(c.Caller, reply.GetMeetups()...)
-	case *pb.LiveNowResponse:
+	case *pb.ListLiveResponse:
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
-	case *pb.ReadPassagesResponse, *pb.AnswerTextResponse, *pb.AnsweringResponse:
+	case *pb.ReadPassagesResponse, *pb.AnswerTextResponse, *pb.OpenAnswersResponse:
 		problem = o.talk(c.To).wrongOfAssistant(c, reply)
 	case *pb.GetPeopleResponse:
 		problem = o.wrongCards(c, reply.People)

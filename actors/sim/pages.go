@@ -41,7 +41,7 @@ func (o *oracle) paged(ref entity.Ref, j *host.Job, out *entity.Outcome) func() 
 				t.page.removed[req.UserId] = true
 			}
 			want, here = false, t.present(req.UserId)
-		case *pb.ShutPageRequest:
+		case *pb.ApplyPageBlockRequest:
 			want, here = false, t.present(req.UserId)
 		}
 		if want != here {
@@ -68,7 +68,7 @@ func (d *driver) follow() {
 		d.planFor(t, star, "Messages.Send", &pb.SendRequest{ConversationId: entity.Secret{}.PageNumber(t, star), Content: d.content()})
 	}
 	if d.one(2) { // They block somebody who is just beginning to follow them.
-		d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+		d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 		d.planFor(t, star, "Privacy.Unblock", &pb.UnblockRequest{UserId: fan})
 		d.planFor(t, fan, "Pages.Unfollow", &pb.UnfollowRequest{UserId: star})
 		d.planFor(t, fan, "Pages.Follow", &pb.FollowRequest{UserId: star})
@@ -76,7 +76,7 @@ func (d *driver) follow() {
 		return
 	}
 	rule := []pb.Audience{pb.Audience_EVERYBODY, pb.Audience_ACQUAINTED, pb.Audience_FRIENDS, pb.Audience_NOBODY}[d.w.rng.IntN(4)]
-	d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: rule})
+	d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: rule})
 	d.planFor(t, star, "Pages.Open", &pb.OpenPageRequest{})
 	for range 1 + d.w.rng.IntN(3) {
 		d.planFor(t, fan, "Pages.Follow", &pb.FollowRequest{UserId: star})

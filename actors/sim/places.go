@@ -60,7 +60,7 @@ func (d *driver) comparePlaces() {
 		ref := entity.RefOfKey(key)
 		switch table, _ := d.w.reg.TableOf(key); table { // A key that is invalid fails another check.
 		case "Placed":
-			row := &pb.Placed{}
+			row := &pb.PlaceLocation{}
 			_ = row.UnmarshalVT(val) // So does a row.
 			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))
 			if t := d.w.check.oracle.conversations[ref]; !t.present(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {

@@ -133,7 +133,7 @@ func (o *oracle) aired(t *talk, e *entity.Event, body proto.Message) {
 	case *pb.MessageSent, *pb.MessageEdited:
 		t.forum.wrote[e.By] = e.Seq
 	}
-	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Veiled); sent != t.veils(e.Seq) {
+	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Stub); sent != t.veils(e.Seq) {
 		o.w.fail("%s: event %d (%s) is veiled: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
 	}
 }
@@ -141,7 +141,7 @@ func (o *oracle) aired(t *talk, e *entity.Event, body proto.Message) {
 // lostName returns a function that learns that a tribe was too late for its name.
 func (o *oracle) lostName(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c := talked(ref, j, out)
-	if c == nil || c.Method.Name != "Tribes.Lost" || len(out.Events) == 0 {
+	if c == nil || c.Method.Name != "Tribes.NameLost" || len(out.Events) == 0 {
 		return func() {}
 	}
 	return func() { o.talk(ref).forum.visibility = pb.Conversation_HIDDEN }

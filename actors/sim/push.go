@@ -28,9 +28,9 @@ func (d *driver) subscribe() {
 		&pb.GiveConsentRequest{Purpose: "push", Version: 1},
 		&pb.RegisterPushRequest{Address: address},
 		&pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Off: d.one(8), Language: d.pick("", "ru")}},
-		&pb.SetPushEverythingRequest{ConversationId: id, On: d.one(2)},
+		&pb.SetNotifyAllRequest{ConversationId: id, On: d.one(2)},
 		&pb.SetForegroundRequest{Foreground: d.one(2)},
-		&pb.OwePushRequest{ConversationId: id, News: &pb.PushNews{Through: last, Deleted: d.one(2)}},
+		&pb.EnqueuePushRequest{ConversationId: id, News: &pb.PushLogRange{Through: last, Deleted: d.one(2)}},
 		nil,
 		&pb.ComposePushRequest{DeviceId: who.Device},
 	} {

@@ -137,7 +137,7 @@ func (t *talk) keepsOriginal(seq uint64, after *pb.Content) {
 	if !t.group || !t.large && !t.channel && !t.forum.tribe || copied || t.later.ends[seq].kept != 0 || t.said[seq] == nil {
 		return
 	}
-	raw, _ := proto.Marshal(&pb.AdminAct{Before: t.said[seq].content, After: after}) // It was marshalled before.
+	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.said[seq].content, After: after}) // It was marshalled before.
 	for _, text := range word.FindAllString(string(raw), -1) {
 		t.law.originals[text] = true
 	}
@@ -163,8 +163,8 @@ func (t *talk) can(user string, right pb.Right_Kind, usually bool) bool {
 }
 
 func (t *talk) mayWrite(user string, content *pb.Content) bool {
-	pictures := t.roles[user] >= pb.Role_ADMIN || !slices.Contains(t.law.withheld, pb.Right_SEND_PICTURES)
-	return t.can(user, pb.Right_SEND, t.roles[user] >= t.later.speaks) && (content.GetImage() == nil || t.can(user, pb.Right_SEND_PICTURES, pictures))
+	pictures := t.roles[user] >= pb.Role_ADMIN || !slices.Contains(t.law.withheld, pb.Right_SEND_IMAGES)
+	return t.can(user, pb.Right_SEND, t.roles[user] >= t.later.speaks) && (content.GetImage() == nil || t.can(user, pb.Right_SEND_IMAGES, pictures))
 }
 
 func (t *talk) mayBan(user string) bool {
@@ -172,7 +172,7 @@ func (t *talk) mayBan(user string) bool {
 }
 
 // wrongLog describes what the admin log of a conversation must not have, or returns "".
-func (t *talk) wrongLog(now time.Time, acts ...*pb.AdminAct) string {
+func (t *talk) wrongLog(now time.Time, acts ...*pb.AdminLogEntry) string {
 	for _, act := range acts {
 		if now.Sub(time.UnixMilli(act.At)) > 48*time.Hour+5*time.Minute {
 			return fmt.Sprintf("the admin log has an entry that is too old: %v", act)
@@ -195,7 +195,7 @@ func (d *driver) police() {
 	}
 	whom := d.pick(slices.DeleteFunc(slices.Clone(people), func(user string) bool { return user == owner })...)
 	until := d.w.core.Now().Add(time.Duration(d.w.rng.IntN(2)) * 40 * time.Second).UnixMilli()
-	rights := []pb.Right_Kind{[]pb.Right_Kind{pb.Right_SEND, pb.Right_SEND, pb.Right_SEND_PICTURES, pb.Right_BAN}[d.w.rng.IntN(4)]}
+	rights := []pb.Right_Kind{[]pb.Right_Kind{pb.Right_SEND, pb.Right_SEND, pb.Right_SEND_IMAGES, pb.Right_BAN}[d.w.rng.IntN(4)]}
 	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
 	d.pause()
 	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})

@@ -47,7 +47,7 @@ func (d *driver) host() {
 		req := d.w.reg.ByName(method).New()
 		d.try("rooms")
 		d.fill(req.ProtoReflect(), 0)
-		if set, ok := req.(*pb.SetRoomStandingRequest); ok && (set.Kind != pb.RoomStanding_MUTED || d.one(2)) {
+		if set, ok := req.(*pb.SetRoomStatusRequest); ok && (set.Kind != pb.RoomStatus_MUTED || d.one(2)) {
 			set.Seconds = 0
 		}
 		if id := req.ProtoReflect().Descriptor().Fields().ByName("conversation_id"); id != nil {
@@ -57,12 +57,12 @@ func (d *driver) host() {
 	}
 	d.pause()
 	plan(cast[0], "Rooms.SetAttribute")
-	d.planFor(t, cast[0], "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: cast[1], Kind: pb.RoomStanding_ADMIN})
-	d.planFor(t, cast[1], "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
-	plan(cast[1], "Rooms.Say")
+	d.planFor(t, cast[0], "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: cast[1], Kind: pb.RoomStatus_ADMIN})
+	d.planFor(t, cast[1], "Rooms.AnswerOffer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStatus_ADMIN})
+	plan(cast[1], "Rooms.Send")
 	for range 4 {
-		plan(d.pick(cast[:2]...), d.pick("Rooms.SetStanding", "Rooms.SetStanding", "Rooms.Change", "Rooms.Standings", "Rooms.Own"))
-		plan(d.pick(cast...), d.pick("Rooms.Say", "Rooms.Say", "Rooms.Answer", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
+		plan(d.pick(cast[:2]...), d.pick("Rooms.SetStatus", "Rooms.SetStatus", "Rooms.Change", "Rooms.Statuses", "Rooms.Own"))
+		plan(d.pick(cast...), d.pick("Rooms.Send", "Rooms.Send", "Rooms.AnswerOffer", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
 	}
 	if d.one(4) {
 		plan(cast[0], "Rooms.Dissolve")

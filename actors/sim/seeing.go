@@ -133,7 +133,7 @@ func (o *oracle) forwarded(j *host.Job, out *entity.Outcome) func() {
 			}
 		}
 		for _, tell := range out.Tells {
-			if of, ok := tell.Call.Req.(*pb.ForwardTakenRequest); ok { // The other tells are about mentions.
+			if of, ok := tell.Call.Req.(*pb.RecordCopiesRequest); ok { // The other tells are about mentions.
 				for i, made := range of.Copies {
 					o.talk(tell.From).copies[made.Seq] = original{tell.Call.To, of.Seqs[i]}
 				}

@@ -58,15 +58,15 @@ func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Env, out *entity
 	case *pb.OpenDirectRequest:
 		return func() {
 			for _, q := range turn.Answers {
-				o.opened(o.talk(ref), me, req.UserId, q.Outcome().Reply.(*pb.ApproachDirectResponse))
+				o.opened(o.talk(ref), me, req.UserId, q.Outcome().Reply.(*pb.CheckDirectAccessResponse))
 			}
 		}
-	case *pb.ShutDirectRequest:
+	case *pb.SetDirectBlockedRequest:
 		return func() { o.shut(o.talk(ref), me, req) }
 	case *pb.AcceptDirectRequest, *pb.ReactRequest, *pb.PinRequest, *pb.UnpinRequest, *pb.PollVoteRequest, *pb.RevokeRequest, *pb.SetAutoDeleteRequest, *pb.SetProtectedRequest:
 		return func() { o.talk(ref).answers(me) }
-	case *pb.WardOffRequest:
-		if out.Reply.(*pb.WardOffResponse).Closed {
+	case *pb.CloseForMinorRequest:
+		if out.Reply.(*pb.CloseForMinorResponse).Closed {
 			return func() {
 				o.close(o.talk(ref), req.UserId)
 				o.talk(ref).pair.hidden[req.UserId] = true
@@ -100,7 +100,7 @@ func talked(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
 
 // opened applies Directs.Open. said is the other person's answer, which a later block or unblock
 // overrules.
-func (o *oracle) opened(t *talk, me, other string, said *pb.ApproachDirectResponse) {
+func (o *oracle) opened(t *talk, me, other string, said *pb.CheckDirectAccessResponse) {
 	side := said.Side
 	if door := t.pair.doors[other]; door.seq > said.Seq {
 		side = door.side
@@ -176,7 +176,7 @@ func (o *oracle) close(t *talk, user string) {
 	}
 }
 
-func (o *oracle) shut(t *talk, user string, req *pb.ShutDirectRequest) {
+func (o *oracle) shut(t *talk, user string, req *pb.SetDirectBlockedRequest) {
 	if t.pair.doors[user].seq >= req.Seq {
 		return
 	}

@@ -32,8 +32,8 @@ func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {
 // may end it anywhere.
 func (d *driver) signIn() {
 	who, name := d.signer(d.pick(signers...)), d.pick(addresses...)
-	proved := func(way pb.Credential_Way, name string) *pb.Proved {
-		return &pb.Proved{Id: d.w.rng.Uint64(), Credential: &pb.Credential{Way: way, Name: name}}
+	proved := func(way pb.Credential_Method, name string) *pb.VerifiedProof {
+		return &pb.VerifiedProof{Id: d.w.rng.Uint64(), Credential: &pb.Credential{Method: way, Name: name}}
 	}
 	first := proved(pb.Credential_PASSKEY, "passkey")
 	more := []proto.Message{
@@ -41,29 +41,29 @@ func (d *driver) signIn() {
 		&pb.TryCodeRequest{Name: name, Id: 1, Right: d.one(2)},
 		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
 		&pb.RotateRequest{Login: first.Id},
-		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
-		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" then"), NumberLost: true},
-		&pb.KeepCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" now"), NumberLost: true},
+		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
+		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" then"), NumberLost: true},
+		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" now"), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
-		&pb.EnterRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), TakeBack: true, Replaces: d.pick(signers...)},
+		&pb.SignInDeviceRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Reclaim: true, Replaces: d.pick(signers...)},
 	}
 	if d.one(3) { // The address is the anchor of this one, and a device in another network waits to take it back.
-		joe, anchor := d.signer("joe"), func() *pb.Proved { return proved(pb.Credential_MAIL, "+joe") }
+		joe, anchor := d.signer("joe"), func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
 		far := joe
 		far.Device = fmt.Sprint("far", d.w.rng.IntN(100))
 		d.planned = append(d.planned,
-			d.own(joe, &pb.EnterRequest{First: anchor(), Create: true}),
-			d.own(far, &pb.EnterRequest{First: anchor(), TakeBack: true, Network: far.Device}))
+			d.own(joe, &pb.SignInDeviceRequest{First: anchor(), Create: true}),
+			d.own(far, &pb.SignInDeviceRequest{First: anchor(), Reclaim: true, Network: far.Device}))
 		if d.one(2) {
-			d.planned = append(d.planned, d.own(joe, &pb.ObjectToTakeBackRequest{Proved: anchor()}))
+			d.planned = append(d.planned, d.own(joe, &pb.RejectReclaimRequest{Proved: anchor()}))
 		}
 	}
 	if who.User != signers[0] { // That one is erased, and the gateway reserves nothing for such a person.
-		more = append(more, &pb.HoldNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})
+		more = append(more, &pb.ClaimLoginNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})
 	}
 	d.planned = append(d.planned,
-		d.own(who, &pb.EnterRequest{First: first, Create: true}),
-		d.own(who, &pb.KeepCredentialRequest{Proved: proved(pb.Credential_MAIL, name), Replaces: d.pick(signers...)}))
+		d.own(who, &pb.SignInDeviceRequest{First: first, Create: true}),
+		d.own(who, &pb.StoreCredentialRequest{Proved: proved(pb.Credential_MAIL, name), Replaces: d.pick(signers...)}))
 	for _, req := range more {
 		if d.one(3) {
 			d.planned = append(d.planned, d.own(who, req))
@@ -78,7 +78,7 @@ func (d *driver) compareNames() {
 		return d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply
 	}
 	for _, user := range signers {
-		if c := pb.FindCredential(ask(user, &pb.LookAtLoginRequest{}).(*pb.LookAtLoginResponse).Credentials, pb.Credential_MAIL, ""); c != nil {
+		if c := pb.FindCredential(ask(user, &pb.GetLoginStateRequest{}).(*pb.GetLoginStateResponse).Credentials, pb.Credential_MAIL, ""); c != nil {
 			if holder := ask(user, &pb.NameHolderRequest{Name: c.Name}).(*pb.NameHolderResponse); holder.UserId != user || holder.Reserved {
 				d.w.fail("%s has the address %s, which leads to %v", user, c.Name, holder)
 			}

@@ -117,7 +117,7 @@ func (o *oracle) timed(b *host.Activation, j *host.Job, turn entity.Env, out *en
 		learn = o.fired(j.Due(), turn, out)
 	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Duplicate:
 		learn = func(t *talk) { o.sent(t, j.Tell().Call, out.Err) }
-	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.SettleScheduled" && !out.Duplicate:
+	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.FinishScheduled" && !out.Duplicate:
 		learn = o.settled
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Duplicate:
 		learn = o.dropped
@@ -196,7 +196,7 @@ func (o *oracle) fired(d *entity.DueTimer, turn entity.Env, out *entity.Outcome)
 			return item.Refused && dueOf(item) <= turn.Now.UnixMilli() && slices.Contains(deleted, name.id)
 		})
 		for i, tell := range out.Tells {
-			if settle, is := tell.Call.Req.(*pb.SettleScheduledRequest); is {
+			if settle, is := tell.Call.Req.(*pb.FinishScheduledRequest); is {
 				o.leaves(t, out.Tells[i-1].Call, settle.Id, turn.Now)
 			}
 		}
@@ -457,7 +457,7 @@ const (
 
 var (
 	timerTable = byte(proto.GetExtension((&pb.Timer{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
-	dueTable   = byte(proto.GetExtension((&pb.Due{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
+	dueTable   = byte(proto.GetExtension((&pb.TimerIndex{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 )
 
 // isDue reports whether a key is that of a timer in the index which is due at a time.

@@ -54,11 +54,11 @@ func (d *driver) publish() {
 	if !d.one(3) {
 		d.plan(author, "Privacy.Unblock", &pb.UnblockRequest{UserId: other})
 		d.plan(other, "Privacy.Unblock", &pb.UnblockRequest{UserId: author})
-		d.plan(author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+		d.plan(author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 		d.plan(author, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 		d.pause()
 		d.plan(other, "Pages.Follow", &pb.FollowRequest{UserId: author})
-		d.plan(all[1+d.w.rng.IntN(2)], "Friends.Ask", &pb.AskFriendRequest{UserId: author})
+		d.plan(all[1+d.w.rng.IntN(2)], "Friends.SendRequest", &pb.SendFriendRequest{UserId: author})
 	}
 	d.pause()
 	for _, kind := range d.w.rng.Perm(len(pb.Readers_Kind_name))[:4] {
@@ -106,7 +106,7 @@ func (d *driver) quarrel() {
 		&pb.ReactRequest{ConversationId: id, Seq: post, Emoji: []string{"❤️"}},
 		&pb.ReactRequest{ConversationId: thread, Seq: firstComment, Emoji: []string{"❤️"}},
 		&pb.SetFavouriteRequest{ConversationId: id, Seq: post, On: true},
-		&pb.NoteBrowsedRequest{ConversationId: id, Seq: post},
+		&pb.RecordBrowsingRequest{ConversationId: id, Seq: post},
 		&pb.EditRequest{ConversationId: thread, Seq: firstComment, Content: d.content()},
 		&pb.RevokeRequest{ConversationId: thread, Seq: firstComment})
 	d.planOneOf(all[1],

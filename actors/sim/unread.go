@@ -55,8 +55,8 @@ func (o *oracle) heeded(e *entity.Event, turn entity.Env) func() {
 	}
 	heeding := slices.Clone(people)
 	for _, q := range turn.Answers {
-		if req, ok := q.Req.(*pb.PersonStandingRequest); ok {
-			if said, _ := q.Outcome().Reply.(*pb.PersonStandingResponse); said == nil || said.Blocks {
+		if req, ok := q.Req.(*pb.PersonStatusRequest); ok {
+			if said, _ := q.Outcome().Reply.(*pb.PersonStatusResponse); said == nil || said.Blocks {
 				heeding = slices.DeleteFunc(heeding, func(user string) bool { return user == req.UserId })
 			}
 		}
@@ -229,7 +229,7 @@ type sharer struct {
 func (o *oracle) markers(ref entity.Ref, writes []entity.Write) func() {
 	read, numbers := map[uint32]uint64{}, map[string]uint32{}
 	for _, w := range writes {
-		marker, member := &pb.Marker{}, &pb.Member{}
+		marker, member := &pb.ReadMarker{}, &pb.Member{}
 		switch {
 		case w.End != nil || w.Val == nil || len(w.Key) <= tableAt || w.Key[kindAt] != byte(pb.Kind_CONVERSATION):
 		case w.Key[tableAt] == markerTable && proto.Unmarshal(w.Val, marker) == nil:
@@ -253,4 +253,4 @@ func (o *oracle) markers(ref entity.Ref, writes []entity.Write) func() {
 	}
 }
 
-var markerTable = byte(proto.GetExtension((&pb.Marker{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
+var markerTable = byte(proto.GetExtension((&pb.ReadMarker{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)

@@ -70,9 +70,9 @@ func tenants() map[string]*policy.Policy {
 			panic("sim: no profile " + profile)
 		}
 		for key, value := range map[string]any{
-			"create_users": true, "account_id_kept": 24 * time.Hour, "account_idle_kept": policy.Unlimited,
-			"auto_delete_step": time.Second, "task_give_up": 30 * 24 * time.Hour, "upload_life": fileWait, "once_life": fileWait,
-			"tribe_grace": 24 * time.Hour, "translates": true,
+			"create_users": true, "erased_user_id_ttl": 24 * time.Hour, "idle_account_ttl": policy.Unlimited,
+			"auto_delete_step": time.Second, "task_retry_window": 30 * 24 * time.Hour, "upload_ttl": fileWait, "view_once_ttl": fileWait,
+			"tribe_grace_period": 24 * time.Hour, "translates": true,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
 		} {
@@ -86,7 +86,7 @@ func tenants() map[string]*policy.Policy {
 	policy.KeyOf("checked").Set(all["west"], true)
 	policy.KeyOf("scanned").Set(all["west"], true)
 	policy.KeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
-	policy.KeyOf("message_life").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
+	policy.KeyOf("message_ttl").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
 	return all
 }
 

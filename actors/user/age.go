@@ -13,8 +13,8 @@ import (
 // feature ages writes these.
 var (
 	Ages           = entity.OneRow[pb.Age]()
-	AgeCases       = entity.OneRow[pb.AgeDoubt]()
-	FalseAgeAdults = entity.TableBy[pb.PoserKey]()
+	AgeCases       = entity.OneRow[pb.AgeCase]()
+	FalseAgeAdults = entity.TableBy[pb.FalseAgeAdultKey]()
 )
 
 // These settings say how old the users of a tenant are.
@@ -29,11 +29,11 @@ var (
 		},
 		About: "requires people to say when they were born before they can use the server, unless their token has the claim birthdate. " +
 			"Only their age band is stored. If it is false, that is stored only for those whose token says that they are minors, and the other settings about ages have no effect."})
-	MinAge = policy.NewInt("least_age", 0, policy.Setting[int]{Unit: "years", Min: 0, Max: 18,
+	MinAge = policy.NewInt("min_age", 0, policy.Setting[int]{Unit: "years", Min: 0, Max: 18,
 		Profiles: map[string]int{"kaliu": 14, "baba": 13},
 		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},
-		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
-	AgeRetry = policy.NewDuration("age_retry", 24*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
+		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see min_age_by_country."})
+	AgeRetry = policy.NewDuration("age_retry_delay", 24*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )
 

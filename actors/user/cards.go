@@ -12,9 +12,9 @@ import (
 // LastSeen, the feature marks Marks, and the feature pages FollowCounts.
 var (
 	Profiles     = entity.OneRow[pb.Profile]()
-	LastSeen     = entity.OneRow[pb.Seen]()
+	LastSeen     = entity.OneRow[pb.LastSeen]()
 	Marks        = entity.OneRow[pb.PersonMark]()
-	FollowCounts = entity.OneRow[pb.Follows]()
+	FollowCounts = entity.OneRow[pb.FollowCounts]()
 )
 
 // CardQuery identifies a user whose card is requested.
@@ -74,9 +74,9 @@ func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest)
 		card.Bio = ""
 	}
 	if c := contact(v, other.Caller); c != nil {
-		card.Named = &pb.PersonNamed{FirstName: c.FirstName, LastName: c.LastName}
+		card.ContactName = &pb.ContactName{FirstName: c.FirstName, LastName: c.LastName}
 	}
-	if !May(v, other, pb.Act_SEE_PRESENCE).Allowed {
+	if !May(v, other, pb.PrivacyAction_SEE_PRESENCE).Allowed {
 		card.Presence = ApproximatePresence(v.Now(), card.Presence)
 	}
 	return card

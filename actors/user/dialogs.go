@@ -11,7 +11,7 @@ var Dialogs = entity.TableBy[pb.DialogKey]()
 // The places with posts that the user is in. Only the features tribes and pages write them.
 var (
 	Tribes   = entity.TableBy[pb.OwnTribeKey]()
-	Followed = entity.TableBy[pb.FollowedKey]()
+	Followed = entity.TableBy[pb.FollowedPersonKey]()
 )
 
 // PostNotices has what concerns the user in tribes and on pages. Only the feature notices writes them.

@@ -14,18 +14,18 @@ import (
 
 // DataLocations has the entities that know something about the user, if no other row of the user names
 // them.
-var DataLocations = entity.TableBy[pb.TraceKey]()
+var DataLocations = entity.TableBy[pb.DataLocationKey]()
 
 // AddDataLocation notes that another entity may have rows about the user of this one. Every feature that
 // stores such rows elsewhere must call it, unless another row of the user names that entity.
 func AddDataLocation(tx *entity.Tx, to entity.Ref) {
 	if key := dataLocationKey(to); !DataLocations.Has(tx, key) {
-		DataLocations.Put(tx, key, &pb.Trace{})
+		DataLocations.Put(tx, key, &pb.DataLocation{})
 	}
 }
 
-func dataLocationKey(to entity.Ref) pb.TraceKey {
-	return pb.TraceKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
+func dataLocationKey(to entity.Ref) pb.DataLocationKey {
+	return pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
 }
 
 // ErasedID is in a dialog instead of the user id of somebody who was erased. Nobody can have this id.
@@ -54,9 +54,9 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 		return nil
 	}
 	switch req.(type) {
-	case *pb.EraseAccountRequest, *pb.EraseAccountPageRequest, *pb.FreeAccountRequest:
+	case *pb.EraseAccountRequest, *pb.EraseAccountPageRequest, *pb.ReleaseUserIdRequest:
 		return nil
-	case *pb.ForgetRelativeRequest: // A refusal would be answered with the same request, for ever.
+	case *pb.ForgetRelationRequest: // A refusal would be answered with the same request, for ever.
 		return nil
 	}
 	if tx, ok := v.(*entity.Tx); ok && tx.Mutant(mutant.ErasedReturns) {
@@ -86,6 +86,6 @@ func PropagateErasure(tx *entity.Tx, by entity.Ref) {
 	case pb.Kind_NAME:
 		tx.Tell(by, &pb.ForgetOwnerRequest{User: me})
 	case pb.Kind_USER:
-		tx.Tell(by, &pb.ForgetRelativeRequest{User: me})
+		tx.Tell(by, &pb.ForgetRelationRequest{User: me})
 	}
 }

@@ -8,19 +8,19 @@ import (
 // Evaluator returns the decisions of the caller, who must be the user of this entity, about a person
 // or, with `as`, about anybody in an audience. The conversation is a group in which both may be
 // acquainted, or 0.
-func Evaluator(v *entity.View, userID string, as pb.Audience, conversation uint64) (func(pb.Act) Decision, error) {
+func Evaluator(v *entity.View, userID string, as pb.Audience, conversation uint64) (func(pb.PrivacyAction) Decision, error) {
 	if (userID == "") == (as == pb.Audience_AUDIENCE_UNSPECIFIED) {
 		return nil, entity.Errorf(entity.Invalid, "name either a person in user_id or an audience in `as`")
 	}
 	if userID == "" {
-		return func(act pb.Act) Decision { return MayAudience(v, as, act) }, nil
+		return func(act pb.PrivacyAction) Decision { return MayAudience(v, as, act) }, nil
 	}
 	other, err := RequireOther(v, userID)
 	if err != nil {
 		return nil, err
 	}
 	who := Requester{Caller: other, Acquainted: acquainted(v, other, conversation)}
-	return func(act pb.Act) Decision { return May(v, who, act) }, nil
+	return func(act pb.PrivacyAction) Decision { return May(v, who, act) }, nil
 }
 
 // acquainted reports whether the caller has an open direct conversation with somebody, or shares a
@@ -45,8 +45,8 @@ func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
 }
 
 // QueryStatus asks a person from an entity that is not theirs.
-func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStandingResponse, error) {
-	return entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: userID})
+func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStatusResponse, error) {
+	return entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: userID})
 }
 
 // WithoutBlockers returns those of some members who say that they have not blocked the caller.
@@ -54,11 +54,11 @@ func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) 
 	if len(members) == 0 {
 		return nil
 	}
-	each := make([]*pb.PersonStandingRequest, len(members))
+	each := make([]*pb.PersonStatusRequest, len(members))
 	for i, m := range members {
-		each[i] = &pb.PersonStandingRequest{UserId: m.UserId}
+		each[i] = &pb.PersonStatusRequest{UserId: m.UserId}
 	}
-	for i, one := range entity.AskAll[*pb.PersonStandingResponse](v, each) {
+	for i, one := range entity.AskAll[*pb.PersonStatusResponse](v, each) {
 		if one.Err == nil && !one.Reply.Blocks {
 			rest = append(rest, members[i])
 		}

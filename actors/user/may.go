@@ -17,7 +17,7 @@ var (
 	Waves      = entity.TableBy[pb.MutualWaveKey]()
 )
 
-var strangersAsk = policy.NewBool("strangers_ask", true, policy.Setting[bool]{
+var strangersAsk = policy.NewBool("message_requests", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About:    "lets people who have nothing to do with each other send a request first, unless the receiver allows more. false: everybody may write to everybody."})
 
@@ -50,14 +50,14 @@ type Decision struct {
 // come new: what already exists between two people is changed only by a block.
 //
 // It reads three to ten rows, see BenchmarkMay.
-func May(v entity.Viewer, other Requester, act pb.Act) Decision {
+func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	rule := ruleFor(v, act)
 	audience, reason := audienceOf(v, act, rule)
 	if other.Ref() == v.Self() {
 		return Decision{true, pb.Reason_SELF, audience, 0}
 	}
 	if v.Self().IsAssistant() {
-		return Decision{act == pb.Act_SEND_MESSAGE || act == pb.Act_INVITE || act == pb.Act_CREDIT, reason, audience, 0}
+		return Decision{act == pb.PrivacyAction_SEND_MESSAGE || act == pb.PrivacyAction_INVITE || act == pb.PrivacyAction_CREDIT, reason, audience, 0}
 	}
 	if b := blocked(v, other.Caller); b != nil {
 		return Decision{false, pb.Reason_BLOCKED, audience, b.At}
@@ -72,7 +72,7 @@ func May(v entity.Viewer, other Requester, act pb.Act) Decision {
 		}
 	}
 	if usesAvatarRule(act, rule) {
-		return May(v, other, pb.Act_SEE_PROFILE)
+		return May(v, other, pb.PrivacyAction_SEE_PROFILE)
 	}
 	allowed := inAudience(v, other, audience)
 	if !allowed && allowedByWave(v, other.Caller, act) {
@@ -95,43 +95,43 @@ func MayRead(v entity.Viewer, reader entity.Caller, kind pb.Readers_Kind) bool {
 
 // allowedByWave reports whether the user and somebody have waved at each other, and that allows an act. It ends
 // when the user leaves them out of Nearby, for then the encounter is in no list from which they could forget it.
-func allowedByWave(v entity.Viewer, other entity.Caller, act pb.Act) bool {
-	if act != pb.Act_SEND_MESSAGE {
+func allowedByWave(v entity.Viewer, other entity.Caller, act pb.PrivacyAction) bool {
+	if act != pb.PrivacyAction_SEND_MESSAGE {
 		return false
 	}
 	w, ok := Waves.Get(v, pb.MutualWaveKey{User: other.Number})
-	return ok && w.UserId == other.User && !IsMinor(v) && May(v, Requester{Caller: other}, pb.Act_SEE_NEARBY).Allowed
+	return ok && w.UserId == other.User && !IsMinor(v) && May(v, Requester{Caller: other}, pb.PrivacyAction_SEE_NEARBY).Allowed
 }
 
 // MayKnowWhere reports whether somebody may learn that the user is nearby, or has met them.
 func MayKnowWhere(v *entity.View, other entity.Caller) bool {
-	acquainted := AudienceOf(v, pb.Act_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
-	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
+	acquainted := AudienceOf(v, pb.PrivacyAction_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
+	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.PrivacyAction_SEE_NEARBY).Allowed
 }
 
 // gaveFalseAge reports whether the user is a minor to whom somebody has falsely claimed to be one. Then nothing lets them
 // through, except a new friendship, for which only the minor can ask. To delete contacts and exceptions would not be
 // enough: an address book brings a contact back, and a rule that a minor has opened names nobody.
 func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
-	if !IsMinor(v) || !FalseAgeAdults.Has(v, pb.PoserKey{User: other.Number}) {
+	if !IsMinor(v) || !FalseAgeAdults.Has(v, pb.FalseAgeAdultKey{User: other.Number}) {
 		return false
 	}
 	return !inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_FRIENDS)
 }
 
 // usesAvatarRule reports whether the rule for the image decides about an act.
-func usesAvatarRule(act pb.Act, rule *pb.PrivacyRule) bool {
-	return act == pb.Act_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
+func usesAvatarRule(act pb.PrivacyAction, rule *pb.PrivacyRule) bool {
+	return act == pb.PrivacyAction_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
 }
 
-func ruleFor(v entity.Viewer, act pb.Act) *pb.PrivacyRule {
+func ruleFor(v entity.Viewer, act pb.PrivacyAction) *pb.PrivacyRule {
 	rule, _ := Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
 	return rule
 }
 
 // MayAudience is May for anybody who belongs to an audience but to no smaller one, and for whom
 // there is no exception.
-func MayAudience(v entity.Viewer, who pb.Audience, act pb.Act) Decision {
+func MayAudience(v entity.Viewer, who pb.Audience, act pb.PrivacyAction) Decision {
 	audience, reason := audienceOf(v, act, ruleFor(v, act))
 	return Decision{audience <= who && audience != pb.Audience_NOBODY, reason, audience, 0}
 }
@@ -149,14 +149,14 @@ func blocked(v entity.Viewer, other entity.Caller) *pb.BlockedPerson {
 
 // AudienceOf returns the audience that the user has chosen for an act, or the default. Strangers
 // are never in that of somebody who is younger than 16, and not in the default of other minors.
-func AudienceOf(v entity.Viewer, act pb.Act) pb.Audience {
+func AudienceOf(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 	audience, _ := audienceOf(v, act, ruleFor(v, act))
 	return audience
 }
 
-func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience, pb.Reason) {
+func audienceOf(v entity.Viewer, act pb.PrivacyAction, rule *pb.PrivacyRule) (pb.Audience, pb.Reason) {
 	if usesAvatarRule(act, rule) {
-		act, rule = pb.Act_SEE_PROFILE, ruleFor(v, pb.Act_SEE_PROFILE)
+		act, rule = pb.PrivacyAction_SEE_PROFILE, ruleFor(v, pb.PrivacyAction_SEE_PROFILE)
 	}
 	audience, chosen := rule.GetAudience(), rule.GetAudience() != pb.Audience_AUDIENCE_UNSPECIFIED
 	if !chosen {
@@ -168,17 +168,17 @@ func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience,
 	return audience, pb.Reason_RULE
 }
 
-func defaultAudience(p *policy.Policy, act pb.Act) pb.Audience {
+func defaultAudience(p *policy.Policy, act pb.PrivacyAction) pb.Audience {
 	switch act {
-	case pb.Act_SEE_PROFILE, pb.Act_CREDIT, pb.Act_SEE_NEARBY, pb.Act_SHOW_TO_ASSISTANT:
+	case pb.PrivacyAction_SEE_PROFILE, pb.PrivacyAction_CREDIT, pb.PrivacyAction_SEE_NEARBY, pb.PrivacyAction_SHOW_TO_ASSISTANT:
 		return pb.Audience_EVERYBODY
-	case pb.Act_SEND_MESSAGE:
+	case pb.PrivacyAction_SEND_MESSAGE:
 		if !strangersAsk.Of(p) {
 			return pb.Audience_EVERYBODY
 		}
-	case pb.Act_SEE_GENDER, pb.Act_SEE_NUMBER:
+	case pb.PrivacyAction_SEE_GENDER, pb.PrivacyAction_SEE_NUMBER:
 		return pb.Audience_CONTACTS
-	case pb.Act_FIND_BY_NUMBER:
+	case pb.PrivacyAction_FIND_BY_NUMBER:
 		if foundByNumber.Of(p) {
 			return pb.Audience_EVERYBODY
 		}
@@ -238,7 +238,7 @@ const (
 )
 
 // DecideContact decides about somebody who wants to reach the user with an act.
-func DecideContact(v entity.Viewer, other Requester, act pb.Act) ContactOutcome {
+func DecideContact(v entity.Viewer, other Requester, act pb.PrivacyAction) ContactOutcome {
 	switch d := May(v, other, act); {
 	case d.Allowed:
 		return ContactAllowed
@@ -251,6 +251,6 @@ func DecideContact(v entity.Viewer, other Requester, act pb.Act) ContactOutcome 
 
 // MayIgnoringOverrides reports whether somebody could do something if the user had neither blocked nor
 // excepted them. Whoever was blocked must not notice a difference to this.
-func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.Act) bool {
+func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.PrivacyAction) bool {
 	return inAudience(v, other, AudienceOf(v, act)) && !gaveFalseAge(v, other.Caller)
 }

@@ -46,23 +46,23 @@ func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err e
 	if n == 0 || tx.Caller().Key() != "" {
 		return true, nil
 	}
-	spent, err := entity.Ask[*pb.SpentResponse](tx, &pb.SpentRequest{Name: name})
+	spent, err := entity.Ask[*pb.QuotaUsedResponse](tx, &pb.QuotaUsedRequest{Name: name})
 	if err != nil || r.Exhausted(tx.Now(), spent.CountsUntil) {
 		return false, err
 	}
-	tx.Tell(tx.Caller().Ref(), &pb.SpendRequest{Name: name, PerDay: uint32(r), Count: uint32(n)})
+	tx.Tell(tx.Caller().Ref(), &pb.SpendQuotaRequest{Name: name, PerDay: uint32(r), Count: uint32(n)})
 	return true, nil
 }
 
-var quotaUsage = entity.TableBy[pb.SpentRationKey]()
+var quotaUsage = entity.TableBy[pb.DailyQuotaKey]()
 
 // QuotaUsage runs on a person, and returns the time that their daily quota of some name has stored.
 func QuotaUsage(v entity.Viewer, name string) (until int64) {
-	row, _ := quotaUsage.Get(v, pb.SpentRationKey{Name: name})
+	row, _ := quotaUsage.Get(v, pb.DailyQuotaKey{Name: name})
 	return row.GetCountsUntil()
 }
 
 // RecordQuotaUsage runs on a person, and takes n from their daily quota of some name.
 func RecordQuotaUsage(tx *entity.Tx, name string, r DailyQuota, n int) {
-	quotaUsage.Put(tx, pb.SpentRationKey{Name: name}, &pb.SpentRation{CountsUntil: r.UseMany(tx.Now(), QuotaUsage(tx, name), n)})
+	quotaUsage.Put(tx, pb.DailyQuotaKey{Name: name}, &pb.DailyQuota{CountsUntil: r.UseMany(tx.Now(), QuotaUsage(tx, name), n)})
 }

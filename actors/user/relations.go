@@ -13,16 +13,16 @@ import (
 // user number. It sends at most one tell.
 func SyncRelation(tx *entity.Tx, other uint64) {
 	now := grantsPrivilege(tx, other)
-	EditRelation(tx, other, func(tie *pb.Trace) {
-		if tie.Favours != now {
-			tie.Favours = now
-			tx.Tell(refByNumber(tx, other), &pb.FavourRequest{By: tx.Self().ID, Ended: !now})
+	EditRelation(tx, other, func(tie *pb.DataLocation) {
+		if tie.GrantsPrivilege != now {
+			tie.GrantsPrivilege = now
+			tx.Tell(refByNumber(tx, other), &pb.NotePrivilegeRequest{By: tx.Self().ID, Ended: !now})
 		}
 	})
 }
 
 func grantsPrivilege(v entity.Viewer, other uint64) bool {
-	if Contacts.Has(v, pb.SavedContactKey{User: other}) || FalseAgeAdults.Has(v, pb.PoserKey{User: other}) {
+	if Contacts.Has(v, pb.SavedContactKey{User: other}) || FalseAgeAdults.Has(v, pb.FalseAgeAdultKey{User: other}) {
 		return true
 	}
 	for key := range Rules.Scan(v, nil) {
@@ -34,11 +34,11 @@ func grantsPrivilege(v entity.Viewer, other uint64) bool {
 }
 
 // EditRelation changes the user's tie with the person who has a user number.
-func EditRelation(tx *entity.Tx, other uint64, change func(*pb.Trace)) {
+func EditRelation(tx *entity.Tx, other uint64, change func(*pb.DataLocation)) {
 	key := dataLocationKey(refByNumber(tx, other))
 	tie := DataLocations.Edit(tx, key)
 	switch change(tie); {
-	case tie.Favours || tie.Favoured:
+	case tie.GrantsPrivilege || tie.HasPrivilege:
 		DataLocations.Put(tx, key, tie)
 	case DataLocations.Has(tx, key):
 		DataLocations.Delete(tx, key)

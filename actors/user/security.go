@@ -25,7 +25,7 @@ const day = 24 * time.Hour
 const MaxProbation = 7 * day
 
 // This key is used by the table SecurityLog, whose rows go up to eight hours later.
-var _ = policy.NewDuration("security_log_life", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
+var _ = policy.NewDuration("security_log_ttl", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
 	Profiles: map[string]time.Duration{"baba": 89 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1094 * day}, "baba": {30 * day, 89 * day}, "chatters": {30 * day, 364 * day},
@@ -45,7 +45,7 @@ func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 			}
 		}
 	} else {
-		key.Small = crc32.ChecksumIEEE(fmt.Append(nil, e.What, e.Way, e.Detail, " ", e.ServerKey))
+		key.Small = crc32.ChecksumIEEE(fmt.Append(nil, e.What, e.Method, e.Detail, " ", e.ServerKey))
 	}
 	if !SecurityLog.Has(tx, key) {
 		SecurityLog.Put(tx, key, e)
@@ -53,7 +53,7 @@ func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 }
 
 // Credential returns the user's first credential of a kind, or nil.
-func Credential(v entity.Viewer, way pb.Credential_Way) *pb.Credential {
+func Credential(v entity.Viewer, way pb.Credential_Method) *pb.Credential {
 	own, _ := Credentials.Get(v)
 	return pb.FindCredential(own.GetCredentials(), way, "")
 }

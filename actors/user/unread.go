@@ -44,7 +44,7 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 			continue
 		}
 		asked++
-		seen, _ := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: id, Count: true}) // Who is no member has nothing to read.
+		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: id, Count: true}) // Who is no member has nothing to read.
 		now.dialogs = append(now.dialogs, dialogUnread{id, seen.GetUnread()})
 	}
 	return now, read, asked

@@ -68,7 +68,7 @@ func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
 }
 
 // Required returns the error for a device that was registered, but whose user has to do
-// something before they can use the server. reply is that of Devices.Connect or Users.Act.
+// something before they can use the server. reply is that of Devices.Connect or Users.ActAs.
 func Required(reply proto.Message) *entity.Error {
 	if r, ok := reply.(interface{ GetRequired() string }); ok && r.GetRequired() != "" {
 		return entity.Errorf(entity.Restricted, "%s", r.GetRequired())

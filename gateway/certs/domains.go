@@ -144,7 +144,7 @@ func (s *Source) renew(ctx context.Context, o order) {
 		why, do := explain(err)
 		wait := retryDelays[min(m.tries, len(retryDelays)-1)]
 		m.failure, m.tries, m.retryAt = fmt.Errorf("%s: %s", why, do), m.tries+1, s.deps.Now().Add(wait)
-		s.deps.Log.Error("a certificate could not be ordered", "domain", o.domain, "error", why, "do", do, "again_in", wait)
+		s.deps.Log.Error("a certificate could not be ordered", "domain", o.domain, "error", why, "do", do, "retry_in", wait)
 		return
 	}
 	s.managed[o.domain] = &managedCert{cert: cert, from: o.config.ACMEDirectory}

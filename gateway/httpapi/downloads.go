@@ -103,7 +103,7 @@ func (x *exchange) byteRange(bytesInAll int64) (from, length int64, p *problem) 
 func (x *exchange) setFileHeaders(f *files.File, size files.Size) {
 	h := &x.ctx.Response.Header
 	disposition, name := "inline", map[string]string{}
-	if f.Kind == pb.FileFacts_DOCUMENT || x.ctx.QueryArgs().Has("download") {
+	if f.Kind == pb.FileMetadata_DOCUMENT || x.ctx.QueryArgs().Has("download") {
 		disposition = "attachment"
 	}
 	if f.Name != "" && size == files.Original {

@@ -71,7 +71,7 @@ func (s *Server) recordImpersonation(x *exchange) *problem {
 		return nil
 	}
 	m := x.route.method
-	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.Act"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
+	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
 		return refusal(restricted)
 	}

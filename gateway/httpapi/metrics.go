@@ -33,7 +33,7 @@ func newConnMetrics(r prometheus.Registerer, name, listener string) (connMetrics
 			Name: "kith_" + name + "_connections", Help: "Open connections at " + listener + ".",
 		}),
 		rejected: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_" + name + "_turned_away_total", Help: "Connections that " + listener + " closed at once because there were too many.",
+			Name: "kith_" + name + "_connections_refused_total", Help: "Connections that " + listener + " closed at once because there were too many.",
 		}),
 		evicted: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_" + name + "_displaced_total", Help: "Connections that were idle, unauthenticated or did not read, and that " + listener + " closed to make room for new ones.",

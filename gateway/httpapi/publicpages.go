@@ -183,7 +183,7 @@ func (s *Server) servePublicImage(x *exchange) *problem {
 	switch {
 	case err != nil:
 		return fileRefusal(err)
-	case f.Kind != pb.FileFacts_PICTURE || f.Bytes > maxPublicImageBytes:
+	case f.Kind != pb.FileMetadata_IMAGE || f.Bytes > maxPublicImageBytes:
 		return refuse(entity.NotFound, "there is no such picture")
 	case x.unchanged(x.fileETag(size)):
 		return nil

@@ -107,8 +107,8 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 			if _, err := io.ReadAll(fx.dial(t)); err != nil {
 				t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
 			}
-			if got := fx.counted(t, "kith_http_turned_away_total", ""); got != 1 {
-				t.Errorf("kith_http_turned_away_total = %v, want 1", got)
+			if got := fx.counted(t, "kith_http_connections_refused_total", ""); got != 1 {
+				t.Errorf("kith_http_connections_refused_total = %v, want 1", got)
 			}
 			for _, answered := range done {
 				answered(entity.Result{Reply: &pb.SendResponse{Seq: 1}})

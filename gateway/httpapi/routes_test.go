@@ -50,8 +50,8 @@ func TestRoutes_MethodList(t *testing.T) {
 	rule := func(method string) string {
 		return named[method].Request[slices.IndexFunc(named[method].Request, func(f FieldInfo) bool { return f.Name == "rule" })].Type
 	}
-	if rule("Friends.SetRules") == rule("Privacy.Except") {
-		t.Errorf("two enums are called %s", rule("Privacy.Except"))
+	if rule("Friends.SetRules") == rule("Privacy.SetException") {
+		t.Errorf("two enums are called %s", rule("Privacy.SetException"))
 	}
 	if named["Messages.History"].Kind != "query" {
 		t.Errorf("Messages.History = %+v, want a query", named["Messages.History"])

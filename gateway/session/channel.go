@@ -225,7 +225,7 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 		return false
 	}
 	defer s.onSignal(e, named)
-	if changed, ok := e.Body.(*pb.RoomStandingChanged); ok && !s.onRoomStatus(e.Ref, changed) {
+	if changed, ok := e.Body.(*pb.RoomStatusChanged); ok && !s.onRoomStatus(e.Ref, changed) {
 		return false
 	}
 	if c := s.find(e.Ref); !named && s.compactIndex(e.Ref) < 0 && (c == nil || c.stage != stageKnown || c.ending || c.needsRecheck) {

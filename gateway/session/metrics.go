@@ -75,7 +75,7 @@ func newMetrics(cfg Config) *metrics {
 		signals:         counter("signals_total", "Signals queued for sessions."),
 		signalsDropped:  counter("signals_dropped_total", "Signals dropped because the queue of a session was half full."),
 		pages:           counter("catchup_pages_total", "Pages of missed events read for sessions."),
-		nothingToRead:   counter("catchup_nothing_total", "Reads for missed events that found none for the user."),
+		nothingToRead:   counter("catchup_empty_total", "Reads for missed events that found none for the user."),
 		channelsDropped: counter("channels_dropped_total", "Channels removed from sessions that had too many."),
 		channelsBroken:  counter("channels_broken_total", "Channels removed because their log could not be read."),
 
@@ -86,7 +86,7 @@ func newMetrics(cfg Config) *metrics {
 		presenceReports: counter("presence_changes_total", "Reports to the kernel that a user is online or offline."),
 		presenceFailed:  counter("presence_failures_total", "Failed reports to the kernel that a user is online or offline. After an overload they are repeated once."),
 
-		cardQueries: counter("people_asked_total", "Cards that were read for clients that follow people."),
+		cardQueries: counter("people_reads_total", "Cards that were read for clients that follow people."),
 
 		rpcs:    counters("rpc_total", "Results of rpc commands, by method and code.", "method", "code"),
 		seconds: map[*entity.Method]prometheus.Observer{},

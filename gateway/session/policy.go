@@ -18,7 +18,7 @@ var (
 			"256 KiB, the largest page: with 1 MiB, 10,000 slow readers would hold 10 GB."})
 	MaxFollowed = policy.NewInt("max_followed", 3000, policy.Setting[int]{Unit: "people", Min: 1, Max: 3000,
 		About: "limits the people whom one user follows at the same time, to see whether they are online. 3,000, as in Easemob."})
-	PingEvery = policy.NewDuration("ping_every", 25*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: 10 * time.Minute,
+	PingEvery = policy.NewDuration("ping_interval", 25*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: 10 * time.Minute,
 		About: "is how often the server pings a client. 25 s: the default of the SDKs. With pong_timeout, a lost connection is noticed within 35 s, " +
 			"and the pings keep it open in NATs, many of which drop a silent connection after a minute."})
 	PongTimeout = policy.NewDuration("pong_timeout", 10*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: 5 * time.Minute,
@@ -30,7 +30,7 @@ var (
 
 func beforeNextPing(p *policy.Policy, timeout time.Duration) error {
 	if every := PingEvery.Of(p); timeout >= every {
-		return fmt.Errorf("pong_timeout is %v; it must be less than ping_every (%v)", timeout, every)
+		return fmt.Errorf("pong_timeout is %v; it must be less than ping_interval (%v)", timeout, every)
 	}
 	return nil
 }

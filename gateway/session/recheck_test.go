@@ -66,5 +66,5 @@ func TestChannel_StubHidesContent(t *testing.T) {
 	fc.connect("ann")
 	fx.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Stubbed = true })
 	fx.say(tribe, "hi")
-	expect(t, fc.got(), "c:5 #2 Veiled", "c:5 #3 MessageSent")
+	expect(t, fc.got(), "c:5 #2 Stub", "c:5 #3 MessageSent")
 }

@@ -157,7 +157,7 @@ func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64
 
 // recipients returns the sessions that get an event for watchers. It is used like subscribersOf.
 func (h *Hub) recipients(e *entity.Event) []*Session {
-	said, ok := e.Body.(*pb.RoomSaid)
+	said, ok := e.Body.(*pb.RoomMessage)
 	if !ok {
 		return h.subscribersOf(e.Ref)
 	}
@@ -186,16 +186,16 @@ func (h *Hub) tickRooms(now time.Time) {
 }
 
 // round returns what has happened in the rooms since the last round, if the next one is due.
-func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomCrowd {
+func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomOccupancy {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if wait := all.next.Sub(now); len(all.changed) == 0 || wait > 0 && wait <= occupancyInterval { // More: the clock was set back.
 		return nil
 	}
 	all.next = now.Add(occupancyInterval)
-	crowds := make(map[entity.Ref]*pb.RoomCrowd, len(all.changed))
+	crowds := make(map[entity.Ref]*pb.RoomOccupancy, len(all.changed))
 	for ref, r := range all.changed {
-		crowds[ref] = &pb.RoomCrowd{People: uint32(len(r.occupants)), Came: r.joined, Went: r.left}
+		crowds[ref] = &pb.RoomOccupancy{People: uint32(len(r.occupants)), Came: r.joined, Went: r.left}
 		r.joined, r.left = 0, 0
 	}
 	clear(all.changed)
@@ -204,9 +204,9 @@ func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomCrowd {
 
 // onRoomStatus reacts to a change of the user's standing in a room, and reports whether they are there to hear of it.
 // Otherwise any admin could send signals to anybody. The caller holds mu.
-func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStandingChanged) bool {
+func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStatusChanged) bool {
 	c := s.find(ref)
-	if changed.Kind != pb.RoomStanding_MUTED && changed.Kind != pb.RoomStanding_ALLOWED { // An admin hears everybody, and may be a minor.
+	if changed.Kind != pb.RoomStatus_MUTED && changed.Kind != pb.RoomStatus_ALLOWED { // An admin hears everybody, and may be a minor.
 		s.recheck(c)
 	}
 	return c != nil && c.stage == stageKnown
@@ -215,10 +215,10 @@ func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStandingChanged) 
 // acceptsByPriority reports whether a signal may be queued. What is said in a room with a low priority is dropped before other
 // signals, and with a high one after them.
 func (q *queue) acceptsByPriority(e *entity.Event, n int) bool {
-	switch said, _ := e.Body.(*pb.RoomSaid); said.GetPriority() {
-	case pb.SayRequest_LOW:
+	switch said, _ := e.Body.(*pb.RoomMessage); said.GetPriority() {
+	case pb.SendToRoomRequest_LOW:
 		return q.pending()+n <= q.budget/4
-	case pb.SayRequest_HIGH:
+	case pb.SendToRoomRequest_HIGH:
 		return q.pending()+n <= q.budget/4*3
 	}
 	return q.acceptsSignal(n)

@@ -27,7 +27,7 @@ func (fx *fixture) room(seats int, users ...string) (ref entity.Ref, lines []*fa
 	return ref, lines
 }
 
-func (fx *fixture) sayInRoom(ref entity.Ref, said *pb.RoomSaid) {
+func (fx *fixture) sayInRoom(ref entity.Ref, said *pb.RoomMessage) {
 	e := event(ref, 0, said)
 	e.Audience = entity.AllSubscribers
 	fx.hub.Published(e)
@@ -35,7 +35,7 @@ func (fx *fixture) sayInRoom(ref entity.Ref, said *pb.RoomSaid) {
 
 func (fx *fixture) ban(ref entity.Ref, user string) {
 	delete(fx.log(ref).reach, user)
-	e := event(ref, 0, &pb.RoomStandingChanged{Kind: pb.RoomStanding_BANNED})
+	e := event(ref, 0, &pb.RoomStatusChanged{Kind: pb.RoomStatus_BANNED})
 	e.Audience = &entity.Audience{Users: []uint64{entity.UserNumber(1, user)}}
 	fx.hub.Published(e)
 }
@@ -55,7 +55,7 @@ func TestRoom_OneSeatPerUser(t *testing.T) {
 	}
 	fx.settle()
 	expect(t, lines[3].got(), fmt.Sprint("refused c:7 ", codeLimit))
-	fx.sayInRoom(ref, &pb.RoomSaid{UserId: "bob"})
+	fx.sayInRoom(ref, &pb.RoomMessage{UserId: "bob"})
 	expect(t, lines[3].got())
 	lines[0].unwatch("c:7")
 	fx.expectGuests(ref, "[{ann 1} {bob 2}]")
@@ -85,12 +85,12 @@ func TestRoom_AnnouncesOccupancyOncePerSecond(t *testing.T) {
 		fc.watch("c:7")
 		fx.hub.Tick(fx.now)
 	}
-	expect(t, lines[0].got(), "signal RoomCrowd c:7")
+	expect(t, lines[0].got(), "signal RoomOccupancy c:7")
 	for range 3 {
 		fx.now = fx.now.Add(time.Second)
 		fx.hub.Tick(fx.now)
 	}
-	expect(t, lines[0].got(), "signal RoomCrowd c:7")
+	expect(t, lines[0].got(), "signal RoomOccupancy c:7")
 }
 
 func TestRoom_HidesBlockedSenders(t *testing.T) {
@@ -101,7 +101,7 @@ func TestRoom_HidesBlockedSenders(t *testing.T) {
 	bob.watch("c:7")
 	for _, blocked := range [][]uint64{{entity.UserNumber(1, "eve")}, nil} {
 		fx.log(ref).room["ann"] = &entity.RoomAccess{Capacity: 1, Blocked: blocked} // She keeps her seat, although there are fewer now.
-		heard := []string{"signal RoomSaid c:7", "signal RoomSaid c:7"}
+		heard := []string{"signal RoomMessage c:7", "signal RoomMessage c:7"}
 		if blocked != nil {
 			fx.emit(entity.User(1, "ann"), "ann", &pb.PersonBlocked{UserId: "eve"})
 		} else {
@@ -109,8 +109,8 @@ func TestRoom_HidesBlockedSenders(t *testing.T) {
 		}
 		fx.settle()
 		ann.got()
-		fx.sayInRoom(ref, &pb.RoomSaid{UserId: "eve"})
-		fx.sayInRoom(ref, &pb.RoomSaid{UserId: "bob"})
+		fx.sayInRoom(ref, &pb.RoomMessage{UserId: "eve"})
+		fx.sayInRoom(ref, &pb.RoomMessage{UserId: "bob"})
 		expect(t, ann.got(), heard[len(blocked):]...)
 		expect(t, bob.got(), heard...)
 	}
@@ -122,9 +122,9 @@ func TestRoom_BanStopsDelivery(t *testing.T) {
 	lines[0].watch("c:7")
 	fx.ban(ref, "ann")
 	fx.ban(ref, "bob")
-	fx.sayInRoom(ref, &pb.RoomSaid{})
+	fx.sayInRoom(ref, &pb.RoomMessage{})
 	fx.settle()
-	expect(t, lines[0].got(), "signal RoomStandingChanged c:7", "-c:7 2000")
+	expect(t, lines[0].got(), "signal RoomStatusChanged c:7", "-c:7 2000")
 	expect(t, lines[1].got()) // He was not there.
 	fx.expectGuests(ref, "[]")
 }
@@ -150,9 +150,9 @@ func TestRoom_DropsLowPriorityFirst(t *testing.T) {
 	lines[0].watch("c:7")
 	long := pb.TextContent(strings.Repeat("a", 4000))
 	queued := 0
-	for _, priority := range []pb.SayRequest_Priority{pb.SayRequest_LOW, 0, pb.SayRequest_HIGH} {
+	for _, priority := range []pb.SendToRoomRequest_Priority{pb.SendToRoomRequest_LOW, 0, pb.SendToRoomRequest_HIGH} {
 		for range 1000 {
-			fx.sayInRoom(ref, &pb.RoomSaid{Content: long, Priority: priority})
+			fx.sayInRoom(ref, &pb.RoomMessage{Content: long, Priority: priority})
 		}
 		now := lines[0].session.out.frames
 		if now <= queued || now >= 1000 {

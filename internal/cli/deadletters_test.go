@@ -24,7 +24,7 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 		key = append(key.U32(uint32(ref.Tenant)), byte(ref.Kind)).U64(ref.ID)
 	}
 	row := &pb.DeadLetter{
-		Tell:   &pb.Outbox{Method: "Dialogs.Hid", User: "ann", Request: []byte{0x08}, At: 1_800_000_000_000},
+		Tell:   &pb.Outbox{Method: "Dialogs.SyncHidden", User: "ann", Request: []byte{0x08}, At: 1_800_000_000_000},
 		Reason: "it panics", ParkedAt: 1_800_000_060_000,
 	}
 	val, err := row.MarshalVT()
@@ -40,10 +40,10 @@ func TestDeadLettersAreListedAndReplayed(t *testing.T) {
 		must(t, (&DeadLettersListCmd{AdminFlags: s.adminFlags(), JSON: json}).Execute(&out))
 		return out.String()
 	}
-	if text := list(false); !strings.Contains(text, "Dialogs.Hid  1/CONVERSATION/7  user  it panics\n") {
+	if text := list(false); !strings.Contains(text, "Dialogs.SyncHidden  1/CONVERSATION/7  user  it panics\n") {
 		t.Errorf("the list is\n%s", text)
 	}
-	if text := list(true); !strings.HasPrefix(text, `{"total":1,"letters":[{"from":"1/CONVERSATION/7","to":"USER","number":1,"method":"Dialogs.Hid","reason":"it panics","sent":"2027-01-15T08:00:00Z"`) ||
+	if text := list(true); !strings.HasPrefix(text, `{"total":1,"letters":[{"from":"1/CONVERSATION/7","to":"USER","number":1,"method":"Dialogs.SyncHidden","reason":"it panics","sent":"2027-01-15T08:00:00Z"`) ||
 		strings.Contains(text, "ann") {
 		t.Errorf("the list is\n%s", text)
 	}

@@ -99,7 +99,7 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error)
 		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least a second, for example 30m, 24h or 7d", c.TTL)
 	}
 	if most := entity.TokenMaxTTL.Of(&tenant.Policy); ttl > most {
-		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_life in its policy)", ttl, name, most)
+		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_ttl in its policy)", ttl, name, most)
 	}
 	return auth.Claims{
 		User: c.User, Tenant: name, Device: c.Device, Audience: tenant.Audience,

@@ -155,7 +155,7 @@ type Storage struct {
 	// PurgeEvery is how often the bytes of everything that was erased, revoked or has expired are
 	// removed from the files of the store, from 1h to 30d. That rewrites most of the store. After an
 	// erasure it happens earlier, as far as a hundredth of a core allows. Default 24h.
-	PurgeEvery time.Duration `toml:"purge_every"`
+	PurgeEvery time.Duration `toml:"purge_interval"`
 }
 
 // Log configures the log.

@@ -104,7 +104,7 @@ func TestPolicy_RejectsUnworkableValues(t *testing.T) {
 		{"dev", map[string]any{"edit_window": policy.Unlimited}, ""},
 		{"dev", map[string]any{"max_text_bytes": 0, "max_text_utf16": 0}, "are both 0"},
 		{"dev", map[string]any{"requests_per_minute": 60}, "request_burst is 0"},
-		{"dev", map[string]any{"pong_timeout": 25 * time.Second}, "pong_timeout is 25s; it must be less than ping_every (25s)"},
+		{"dev", map[string]any{"pong_timeout": 25 * time.Second}, "pong_timeout is 25s; it must be less than ping_interval (25s)"},
 		{"dev", map[string]any{"small_below": 500}, "small_below is 500; it must be from 1 to 499"},
 		{"dev", map[string]any{"large_above": 400}, "small_below is 400; it must be less than large_above (400)"},
 		{"dev", map[string]any{"large_above": 501}, "large_above is 501; it must be from 2 to 500"},

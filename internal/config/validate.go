@@ -68,7 +68,7 @@ func (c Config) Validate() error {
 	k.number("storage.mem_table_bytes", c.Storage.MemTableBytes, minStoreBytes, 2<<30)
 	k.number("storage.min_free_bytes", c.Storage.MinFreeBytes, 0, 1<<40)
 	if every := c.Storage.PurgeEvery; every < time.Hour || every > 30*24*time.Hour {
-		k.refuse("storage.purge_every is %v; it must be from 1h to 30d", every)
+		k.refuse("storage.purge_interval is %v; it must be from 1h to 30d", every)
 	}
 	k.number("max_connections", int64(c.MaxConnections), 1, ConnectionsCeiling)
 	k.number("max_connections_per_address", int64(c.MaxConnectionsPerAddress), 1, 1_000_000)

@@ -206,7 +206,7 @@ func TestExport_OmitsOthersPrivateData(t *testing.T) {
 		do[*pb.ConnectDeviceResponse](s, who, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	}
 	do[*pb.SaveContactResponse](s, "vera", "Contacts.Save", &pb.SaveContactRequest{UserId: "xav", FirstName: "Nuisance"})
-	do[*pb.ExceptPrivacyResponse](s, "vera", "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"xav"}, Rule: pb.ExceptPrivacyRequest_REFUSED})
+	do[*pb.SetPrivacyExceptionResponse](s, "vera", "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{"xav"}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
 	do[*pb.BlockResponse](s, "vera", "Privacy.Block", &pb.BlockRequest{UserId: "xav"})
 	for who, want := range map[string]bool{"vera": true, "xav": false} {
 		all := fmt.Sprint(s.exportFor(who, ""))

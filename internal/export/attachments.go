@@ -22,7 +22,7 @@ type Fetch func(place *pb.FilePlace) (*OpenFile, error)
 // OpenFile is an uploaded file that is open for reading.
 type OpenFile struct {
 	io.ReadCloser
-	Kind pb.FileFacts_Kind
+	Kind pb.FileMetadata_Kind
 	Mime string
 	Name string // empty: the person may not know it
 }
@@ -109,10 +109,10 @@ func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 	if once { // Also in the minute in which their device may fetch it.
 		return attachment{Ref: place.Ref, Absent: w.say("This picture opens only once.")}, nil
 	}
-	var carried *pb.CarriesFileResponse
+	var carried *pb.CheckAttachmentResponse
 	var refused error
 	err := w.Source(func(v *entity.View) {
-		carried, refused = entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: place.ConversationId, Seq: place.Seq, Ref: place.Ref})
+		carried, refused = entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: place.ConversationId, Seq: place.Seq, Ref: place.Ref})
 	})
 	switch {
 	case err != nil:
@@ -132,7 +132,7 @@ func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err e
 		return w.absenceReason(place.Ref, err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	a = attachment{Ref: place.Ref, Name: f.Name, isImage: f.Kind == pb.FileFacts_PICTURE}
+	a = attachment{Ref: place.Ref, Name: f.Name, isImage: f.Kind == pb.FileMetadata_IMAGE}
 	a.Path = folder + fileName(len(w.attached)+1, f.Name, f.Mime)
 	if err = w.files.stream(a.Path, a.Ref, f); errors.Is(err, ErrLost) { // What was read cannot be taken out of the ZIP.
 		a, err = w.absenceReason(a.Ref, err)

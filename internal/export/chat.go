@@ -79,7 +79,7 @@ func describe(v *entity.View, id uint64) (name string, texts []string, err error
 	case group.GetRole() >= pb.Role_ADMIN:
 		tribe, refused = entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: id})
 	}
-	if group.GetRole() >= pb.Role_ADMIN || room.GetStanding() >= pb.RoomStanding_ADMIN {
+	if group.GetRole() >= pb.Role_ADMIN || room.GetStatus() >= pb.RoomStatus_ADMIN {
 		texts = []string{tribe.GetDescription(), tribe.GetRules(), tribe.GetQuestion(), group.GetAnnouncement(), room.GetRoom().GetAnnouncement()}
 	}
 	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" }), storageError(refused)
@@ -107,8 +107,8 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
 		})
 		if events := page.GetEvents(); len(events) > 0 {
-			var bound *pb.BoundResponse
-			bound, unanswered = entity.Ask[*pb.BoundResponse](v, &pb.BoundRequest{ConversationId: id, Seq: max(events[0].Seq, events[len(events)-1].Seq)})
+			var bound *pb.IsProtectedResponse
+			bound, unanswered = entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: id, Seq: max(events[0].Seq, events[len(events)-1].Seq)})
 			protected = bound.GetYes()
 		}
 	})

@@ -48,8 +48,8 @@ func (w *writer) loadNames(ids ...string) error {
 // nameOf returns the name that the person gave somebody, or what they call themselves.
 func nameOf(p *pb.PersonItem) string {
 	first, last := p.FirstName, p.LastName
-	if p.Named != nil {
-		first, last = p.Named.FirstName, p.Named.LastName
+	if p.ContactName != nil {
+		first, last = p.ContactName.FirstName, p.ContactName.LastName
 	}
 	if name := strings.TrimSpace(first + " " + last); name != "" {
 		return name

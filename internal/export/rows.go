@@ -122,7 +122,7 @@ func (w *writer) keyValue(p entity.KeyPart) string {
 		return w.titles[id]
 	case "act":
 		n, _ := strconv.Atoi(p.Value)
-		return w.enumLabel(pb.Act_name[int32(n)])
+		return w.enumLabel(pb.PrivacyAction_name[int32(n)])
 	}
 	return p.Value
 }

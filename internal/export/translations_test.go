@@ -39,7 +39,7 @@ func TestTranslations_AreComplete(t *testing.T) {
 		}
 		return true
 	})
-	for _, name := range pb.Act_name {
+	for _, name := range pb.PrivacyAction_name {
 		words[strings.ToLower(strings.ReplaceAll(name, "_", " "))] = true
 	}
 	for _, file := range []string{"archive.go", "attachments.go", "pager.go", "chat.go", "markup.go", "names.go", "rows.go"} {

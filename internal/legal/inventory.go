@@ -110,7 +110,7 @@ func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 		kept = policy.KeyOf(t.Keep).Value(pol).(time.Duration)
 	}
 	switch life := entity.MessageTTL.Of(pol); {
-	case t.Life == pb.Table_FOR_A_TIME:
+	case t.Retention == pb.Table_FOR_A_TIME:
 		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Such rows are deleted together, a few hours later.
 	case t.Export == messages && life != policy.Unlimited:
 		return fmt.Sprintf(forDays, (life+day-1)/day)
@@ -120,7 +120,7 @@ func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 		return fmt.Sprintf(afterUse, kept/day)
 	case kept != 0:
 		return fmt.Sprintf(forDays, kept/day)
-	case t.Life == pb.Table_WITH_MESSAGE:
+	case t.Retention == pb.Table_WITH_MESSAGE:
 		return withMessage
 	case strings.HasPrefix(t.Export, "conversations/"):
 		return withConversation

@@ -231,7 +231,7 @@ func BenchmarkVideo(b *testing.B) {
 }
 
 func TestVideo_StripsLocationFromEveryTrack(t *testing.T) {
-	const place, frame = "+52.5123", "PICTURE!"
+	const place, frame = "+52.5123", "IMAGE!"
 	numbered := func(id int, handler string) string {
 		return atom("trak", atom("tkhd", numbers(0, 0, 0, id)), atom("mdia", atom("hdlr", numbers(0, 0), handler)))
 	}

@@ -15,7 +15,7 @@ groups:
         annotations: {summary: "The disk does not answer, so nothing is acknowledged."}
 
       - alert: KithDiskFull
-        expr: kith_storage_low == 1
+        expr: kith_storage_low_space == 1
         labels: {severity: critical}
         annotations: {summary: "The disk is nearly full, and writes are refused. Make room."}
 
@@ -116,7 +116,7 @@ groups:
         annotations: {summary: "A scanner gives no verdict, so only their owners can fetch new files."}
 
       - alert: KithSearchBehind
-        expr: kith_index_behind_seconds > 600 or kith_index_built_ratio < 1
+        expr: kith_index_lag_seconds > 600 or kith_index_built_ratio < 1
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Searches miss messages, because the index does not catch up. Run kith search."}
@@ -143,18 +143,18 @@ groups:
         annotations: {summary: "{{ $labels.instance }} knows no leader, and serves nobody. Run kith cluster status there."}
 
       - alert: KithNodeAway
-        expr: max by (job, node) (kith_cluster_away_seconds) > 300
+        expr: max by (job, node) (kith_cluster_unreachable_seconds) > 300
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.node }} has not been heard for five minutes. Start it again, or replace it."}
 
       - alert: KithNoSpareNode
-        expr: max by (job) (kith_cluster_spare_voters) < 1
+        expr: max by (job) (kith_cluster_failure_tolerance) < 1
         for: 30m
         labels: {severity: critical}
         annotations: {summary: "The cluster cannot lose another node. Run kith cluster status."}
 
       - alert: KithNodeBehind
-        expr: min by (job, node) (kith_cluster_behind_entries) > 10000 and max by (job, node) (kith_cluster_away_seconds) == 0
+        expr: min by (job, node) (kith_cluster_lag_entries) > 10000 and max by (job, node) (kith_cluster_unreachable_seconds) == 0
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.node }} runs, but does not catch up. Look at its disk and its network."}
@@ -165,7 +165,7 @@ groups:
         annotations: {summary: "The leader changes more often than an upgrade explains. Look for a slow disk, a lack of CPU, or lost packets."}
 
       - alert: KithClocksDiffer
-        expr: max by (job) (abs(kith_cluster_clock_ahead_seconds) and kith_cluster_away_seconds == 0) > 0.5
+        expr: max by (job) (abs(kith_cluster_clock_ahead_seconds) and kith_cluster_unreachable_seconds == 0) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The clocks of two nodes are more than half a second apart. Let all machines follow time servers."}

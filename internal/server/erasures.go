@@ -299,11 +299,11 @@ func (o Operator) Erase(tenant, user string) (httpapi.EraseResult, error) {
 	}
 	o.Log.Info("a user is erased by the operator")
 	for began := time.Now(); time.Since(began) < eraseFor; time.Sleep(eraseEvery) {
-		reply, err := o.CallAs(who, "Accounts.Erasure", &pb.ErasureRequest{})
+		reply, err := o.CallAs(who, "Accounts.ErasureStatus", &pb.ErasureStatusRequest{})
 		if err != nil {
 			return httpapi.EraseResult{}, err
 		}
-		if far := reply.(*pb.ErasureResponse); far.Done {
+		if far := reply.(*pb.ErasureStatusResponse); far.Done {
 			return httpapi.EraseResult{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
 		}
 	}

@@ -18,7 +18,9 @@ import (
 type Exporter struct{ *Node }
 
 // Permit implements httpapi.Exporter.
-func (e Exporter) Permit(who entity.Caller) error { return e.beginExport(who, &pb.TakeExportRequest{}) }
+func (e Exporter) Permit(who entity.Caller) error {
+	return e.beginExport(who, &pb.DownloadExportRequest{})
+}
 
 // Export implements httpapi.Exporter.
 func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
@@ -26,7 +28,7 @@ func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allow
 		if err := allowed(); err != nil {
 			return err
 		}
-		now, err := entity.Ask[*pb.ExportedResponse](v, &pb.ExportedRequest{})
+		now, err := entity.Ask[*pb.GetExportResponse](v, &pb.GetExportRequest{})
 		if err == nil && now.Times == nil {
 			err = errors.New("the copy was stopped")
 		}
@@ -35,8 +37,8 @@ func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allow
 }
 
 // beginExport tells a person's devices about a copy, or returns why there is none.
-func (n *Node) beginExport(who entity.Caller, req *pb.TakeExportRequest) error {
-	_, err := n.CallAs(who, "Accounts.TakeExport", req)
+func (n *Node) beginExport(who entity.Caller, req *pb.DownloadExportRequest) error {
+	_, err := n.CallAs(who, "Accounts.DownloadExport", req)
 	return err
 }
 
@@ -127,7 +129,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 	if who, err = o.Person(req.Tenant, req.User); err != nil {
 		return who, err
 	}
-	if err := o.beginExport(who, &pb.TakeExportRequest{Operator: true, Silent: req.Silent}); err != nil {
+	if err := o.beginExport(who, &pb.DownloadExportRequest{Operator: true, Silent: req.Silent}); err != nil {
 		return who, err
 	}
 	o.Log.Warn("an operator exports everything about a user", "user", who.Ref().String(), "silent", req.Silent)

@@ -95,7 +95,7 @@ func (p *purger) run(stop <-chan struct{}) {
 		}
 		if rest, err := p.purge(ctx); err != nil && ctx.Err() == nil {
 			wait = min(p.every, rest)
-			p.log.Error("deleted data cannot be removed from the files of the store", "error", err, "again_in", wait)
+			p.log.Error("deleted data cannot be removed from the files of the store", "error", err, "retry_in", wait)
 		}
 	}
 }
@@ -155,14 +155,14 @@ func (n *Node) purgeBeside(ctx context.Context, regular bool) error {
 // store writes the file. p.mu is held.
 func (p *purger) store() {
 	if err := keyfile.Replace(p.path, fmt.Appendln(nil, p.db.Incarnation(), p.began, int64(p.took), p.erased)); err != nil {
-		p.log.Warn("after a restart, deleted data may stay in the files of the store for longer than storage.purge_every", "error", err)
+		p.log.Warn("after a restart, deleted data may stay in the files of the store for longer than storage.purge_interval", "error", err)
 	}
 }
 
 // collector returns the metric that says whether purges keep up.
 func (p *purger) collector() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_storage_purge_late_seconds", Help: "For how much longer than storage.purge_every deleted data may have been in the files of the store.",
+		Name: "kith_storage_purge_late_seconds", Help: "For how much longer than storage.purge_interval deleted data may have been in the files of the store.",
 	}, func() float64 {
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 // pendingReports returns the metrics for the reports that wait for the operator. Each reads one row.
 func (n *Node) pendingReports() (all []prometheus.Collector) {
 	for name := range n.Config.Tenants {
-		for grave, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetGrave, "false": (*pb.OperatorCases).GetOthers} {
+		for grave, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetSevere, "false": (*pb.OperatorCases).GetOthers} {
 			all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 				Name: "kith_reports_waiting", Help: "Cases that wait for the operator. Grave ones are about danger to a child, or something illegal.",
 				ConstLabels: prometheus.Labels{"tenant": name, "grave": grave},

@@ -31,7 +31,7 @@ const (
 // settings make the store write files often, and a node that is away for seconds need a copy.
 var settings = []string{
 	"tenants.bench.profile=bench", "listen.insecure=true", "max_connections=200", "max_unauthenticated=200", "http.max_conns=16",
-	"storage.mem_table_bytes=4MiB", "storage.min_free_bytes=128MiB", "cluster.kept_log_bytes=64KiB",
+	"storage.mem_table_bytes=4MiB", "storage.min_free_bytes=128MiB", "cluster.log_retention_bytes=64KiB",
 }
 
 // A node is a server with its network namespace and its disk.

@@ -59,7 +59,7 @@ type asker struct {
 type answerStream struct {
 	asked    time.Time
 	first    time.Duration // until the first piece
-	pieces   []*pb.AnswerPiece
+	pieces   []*pb.AnswerChunk
 	messages []*pb.MessageSent // of the assistant
 	ended    chan struct{}     // closed by AnswerEnded
 	ends     int
@@ -284,7 +284,7 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 func (a *asker) receive(e *pb.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch h, piece, message := a.stream, (&pb.AnswerPiece{}), (&pb.MessageSent{}); {
+	switch h, piece, message := a.stream, (&pb.AnswerChunk{}), (&pb.MessageSent{}); {
 	case e.Type == answerPiece && piece.UnmarshalVT(e.Body) == nil:
 		if h.pieces = append(h.pieces, piece); len(h.pieces) == 1 {
 			h.first = time.Since(h.asked)
@@ -349,7 +349,7 @@ func (s answerStream) check(question uint64, ending pb.Generated_Ending) (text s
 	return text, gaps, nil
 }
 
-var answerPiece, answerEnded = numberOf(&pb.AnswerPiece{}), numberOf(&pb.AnswerEnded{})
+var answerPiece, answerEnded = numberOf(&pb.AnswerChunk{}), numberOf(&pb.AnswerEnded{})
 
 func numberOf(event proto.Message) uint32 {
 	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number

@@ -24,7 +24,7 @@ func TestAnswerStream_DetectsInconsistentChunks(t *testing.T) {
 		"too few pieces": {func(h *answerStream) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "1 gaps, <nil>"},
 	} {
 		h := &answerStream{
-			ends: 1, pieces: []*pb.AnswerPiece{{Question: 7, Attempt: 1, Text: "one "}, {Question: 7, Attempt: 1, Offset: 4, Text: "two "}},
+			ends: 1, pieces: []*pb.AnswerChunk{{Question: 7, Attempt: 1, Text: "one "}, {Question: 7, Attempt: 1, Offset: 4, Text: "two "}},
 			messages: []*pb.MessageSent{{
 				Generated: &pb.Generated{Ending: pb.Generated_COMPLETE}, Content: pb.TextContent("one two three"),
 			}},

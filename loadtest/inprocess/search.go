@@ -225,23 +225,23 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 	const anyNumber = -1
 	for _, one := range []struct {
 		name   string
-		sought *pb.Sought
+		sought *pb.SearchFilter
 		want   int
 	}{
-		{"a revoked word", &pb.Sought{Words: goneWord}, 0}, // First, while the index still has it.
-		{"three years ago", &pb.Sought{Words: oldWord}, 1},
-		{"the same with a typo", &pb.Sought{Words: oldWord[:4] + oldWord[5:]}, 1},
-		{"a frequent word", &pb.Sought{Words: words[0]}, anyNumber},
-		{"a rare word", &pb.Sought{Words: words[len(words)/4]}, anyNumber},
-		{"the start of a word", &pb.Sought{Words: words[1][:3]}, anyNumber},
-		{"one letter", &pb.Sought{Words: "a"}, anyNumber},
-		{"four words", &pb.Sought{Words: strings.Join(words[:4], " ")}, anyNumber},
-		{"a phrase", &pb.Sought{Words: `"` + words[1] + " " + words[0] + `"`}, anyNumber},
-		{"a word from somebody", &pb.Sought{Words: words[len(words)/50], From: loadtest.UserName(7)}, anyNumber},
-		{"a word before a time", &pb.Sought{Words: words[0], Before: s.host.Now().Add(-threeYears / 2).UnixMilli()}, 0},
-		{"links", &pb.Sought{Kind: pb.Sought_LINK}, anyNumber},
+		{"a revoked word", &pb.SearchFilter{Words: goneWord}, 0}, // First, while the index still has it.
+		{"three years ago", &pb.SearchFilter{Words: oldWord}, 1},
+		{"the same with a typo", &pb.SearchFilter{Words: oldWord[:4] + oldWord[5:]}, 1},
+		{"a frequent word", &pb.SearchFilter{Words: words[0]}, anyNumber},
+		{"a rare word", &pb.SearchFilter{Words: words[len(words)/4]}, anyNumber},
+		{"the start of a word", &pb.SearchFilter{Words: words[1][:3]}, anyNumber},
+		{"one letter", &pb.SearchFilter{Words: "a"}, anyNumber},
+		{"four words", &pb.SearchFilter{Words: strings.Join(words[:4], " ")}, anyNumber},
+		{"a phrase", &pb.SearchFilter{Words: `"` + words[1] + " " + words[0] + `"`}, anyNumber},
+		{"a word from somebody", &pb.SearchFilter{Words: words[len(words)/50], From: loadtest.UserName(7)}, anyNumber},
+		{"a word before a time", &pb.SearchFilter{Words: words[0], Before: s.host.Now().Add(-threeYears / 2).UnixMilli()}, 0},
+		{"links", &pb.SearchFilter{Kind: pb.SearchFilter_LINK}, anyNumber},
 	} {
-		page, err := s.pages(ctx, s.plan.Searches, 1, &pb.SearchMessagesRequest{Sought: one.sought}, func(reply proto.Message) (int, bool) {
+		page, err := s.pages(ctx, s.plan.Searches, 1, &pb.SearchMessagesRequest{Filter: one.sought}, func(reply proto.Message) (int, bool) {
 			found := reply.(*pb.SearchMessagesResponse)
 			return len(found.Found), found.Unindexed == 0 && (one.want == anyNumber || len(found.Found) == one.want)
 		})
@@ -260,7 +260,7 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 // count reads all pages of a word, and compares them with what was sent.
 func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
 	word, counts := s.words[len(s.words)/100], s.counts
-	req := &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: `"` + word + `"`}, Limit: 50}
+	req := &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: `"` + word + `"`}, Limit: 50}
 	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()
 	for more := true; more; more = req.Cursor != "" {
 		reply, err := s.callAs(loadtest.UserName(0), req)

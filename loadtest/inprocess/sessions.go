@@ -104,7 +104,7 @@ func (c *fakeConn) Dirty() {
 // Write counts the frames in b by words that no text of the load has.
 func (c *fakeConn) Write(b []byte) (unsent int) {
 	count := func(word string) int64 { return int64(bytes.Count(b, []byte(word))) }
-	c.publications.Add(count(`"MessageSent"`) + count(`"Veiled"`))
+	c.publications.Add(count(`"MessageSent"`) + count(`"Stub"`))
 	c.commented.Add(count(`"Commented"`))
 	c.ended.Add(count(`"unsubscribe"`))
 	c.refusals.Add(count(`"error"`))

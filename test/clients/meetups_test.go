@@ -102,7 +102,7 @@ func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
 	for place := range uint64(60) {
 		want = append(want, waiting[place+1])
 	}
-	got := people[0].post(t, "Meetups.People", o.with(object{}))
+	got := people[0].post(t, "Meetups.Attendees", o.with(object{}))
 	for _, one := range got.list("people") {
 		want = slices.DeleteFunc(want, func(p *person) bool { return p.id == one["user_id"] })
 	}

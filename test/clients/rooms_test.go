@@ -24,7 +24,7 @@ func (d *device) subscribeRoom(room uint64) *roomSubscription {
 	d.t.Helper()
 	v := &roomSubscription{device: d}
 	d.client.OnMessage(func(e centrifuge.MessageEvent) {
-		if bytes.Contains(e.Data, []byte("RoomSaid")) {
+		if bytes.Contains(e.Data, []byte("RoomMessage")) {
 			d.change(func() { v.heard = append(v.heard, string(e.Data)) })
 		}
 	})
@@ -62,15 +62,15 @@ func TestRooms_MessagesNeverReachDisk(t *testing.T) {
 		t.Errorf("a full room has refused a guest: %v, and let its owner in: %v; want both", late.out, owner.in)
 	}
 	for range 5 {
-		speaker.ask("Rooms.Say", saying("canary-in-a-room"))
+		speaker.ask("Rooms.Send", saying("canary-in-a-room"))
 	}
 	owner.awaitMessage("canary-in-a-room")
-	if _, err := speaker.call(timeoutContext(t), "Rooms.Say", saying("canary-too-fast")); err == nil || !strings.Contains(err.Error(), "too fast") {
+	if _, err := speaker.call(timeoutContext(t), "Rooms.Send", saying("canary-too-fast")); err == nil || !strings.Contains(err.Error(), "too fast") {
 		t.Errorf("the sixth message in a row: %v, want a refusal", err)
 	}
 
 	began := time.Now()
-	owner.ask("Rooms.SetStanding", object{"conversation_id": room, "user_id": bob.id, "kind": "BANNED"})
+	owner.ask("Rooms.SetStatus", object{"conversation_id": room, "user_id": bob.id, "kind": "BANNED"})
 	speaker.until("the end of its subscription", func() bool { return speaker.out })
 	t.Logf("who was banned was out after %v", time.Since(began))
 	if again := enters(bob, "laptop"); !again.out {

@@ -49,7 +49,7 @@ profile = "bench"
 profile = "bench"
 [tenants.brief.policy]
 token_leeway = "2s"
-ping_every = "2s"
+ping_interval = "2s"
 pong_timeout = "1s"
 auto_delete_step = "1s"
 

@@ -10,7 +10,7 @@ import (
 	"kith/actors/policy"
 )
 
-var contactActs = []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_INVITE, pb.Act_FOLLOW}
+var contactActs = []pb.PrivacyAction{pb.PrivacyAction_SEND_MESSAGE, pb.PrivacyAction_INVITE, pb.PrivacyAction_FOLLOW}
 
 func (s *server) openTo(c entity.Caller, audience pb.Audience) {
 	for _, act := range contactActs {
@@ -32,14 +32,14 @@ var accessGrants = map[string]func(s *server, kim, eve entity.Caller) (via uint6
 	"saved contact": func(s *server, kim, eve entity.Caller) uint64 { s.saveContact(kim, eve); return 0 },
 	"imported contact": func(s *server, kim, eve entity.Caller) uint64 {
 		s.signIn(eve, bobsNumber)
-		do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
+		do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
 		s.WaitAndSettle(24 * time.Hour)
 		s.importBob(kim)
 		return 0
 	},
 	"exception": func(s *server, kim, eve entity.Caller) uint64 {
 		for _, act := range contactActs {
-			do[*pb.ExceptPrivacyResponse](s, kim, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: act, UserIds: []string{eve.User}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+			do[*pb.SetPrivacyExceptionResponse](s, kim, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: act, UserIds: []string{eve.User}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
 		}
 		return 0
 	},

@@ -38,7 +38,7 @@ func TestAges_AdultStrangerCannotFindOrBefriendChild(t *testing.T) {
 		if _, refused := s.Try(who, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); (refused != nil) != (who == eve) {
 			t.Errorf("%s looks for kim and gets %v", who.User, refused)
 		}
-		do[*pb.AskFriendResponse](s, who, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "write to me"})
+		do[*pb.SendFriendResponse](s, who, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "kim", Text: "write to me"})
 	}
 	got, _ := s.Try(kim, "Friends.Requests", s.Registry.ByName("Friends.Requests").New())
 	if has := fmt.Sprint(got); !strings.Contains(has, `"mia"`) || strings.Contains(has, `"eve"`) || strings.Contains(has, "write") {
@@ -85,7 +85,7 @@ func TestAges_AutoAcceptedFriendsCannotFreezeAccount(t *testing.T) {
 		do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: rule})
 		for i := range 3 {
 			friend, _ := s.declareAge(fmt.Sprint("friend", i), adult)
-			do[*pb.AskFriendResponse](s, friend, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
+			do[*pb.SendFriendResponse](s, friend, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "ann"})
 			do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: friend.User})
 			s.reportAge(friend, ann, "a child")
 		}
@@ -192,9 +192,9 @@ func TestAges_CorrectionToMinorEndsTiesWithStrangers(t *testing.T) {
 		return do[*pb.OpenDirectResponse](s, c, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
 	}
 	chats := []uint64{opens(asker)}
-	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY})
 	chats = append(chats, opens(writer), s.OpenDirect(kim, aunt))
-	do[*pb.AskFriendResponse](s, asker, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "hello"})
+	do[*pb.SendFriendResponse](s, asker, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "kim", Text: "hello"})
 	s.createClosedGroup(asker, "kim")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
 	for i, c := range []entity.Caller{asker, writer, aunt} {
@@ -213,13 +213,13 @@ func TestAges_AutoAcceptedFriendsAreStrangersToMinor(t *testing.T) {
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", adult)
 	aunt, _ := s.declareAge("aunt", adult)
-	do[*pb.AskFriendResponse](s, aunt, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+	do[*pb.SendFriendResponse](s, aunt, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "kim"})
 	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "aunt"})
 	do[*pb.SetFriendRulesResponse](s, kim, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	var eve entity.Caller
 	for i := range 120 { // More than one page.
 		eve = s.SignUp(fmt.Sprint("stranger", i))
-		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+		do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "kim"})
 	}
 	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
@@ -241,7 +241,7 @@ func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
 	mia, _ := s.declareAge("mia", "2011-06-15")
 	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, mia, ann} {
-		if do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User}); c != mia {
+		if do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: c.User}); c != mia {
 			do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 		}
 	}
@@ -261,7 +261,7 @@ func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.ClaimNameResponse](s, kim, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "kimmy"})
-	do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
+	do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "kim"})
 	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 	s.failQueriesTo(kim)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
@@ -291,7 +291,7 @@ func TestAges_CorrectionToMinorRemovesUnknownFollowers(t *testing.T) {
 	for i := range 60 { // More than one page of requests, and of followers.
 		s.follow(s.SignUp(fmt.Sprint("asker", i)), "kim")
 	}
-	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	for i := range 60 {
 		s.follow(s.SignUp(fmt.Sprint("stranger", i)), "kim")
 	}
@@ -310,7 +310,7 @@ func TestAges_FalseAgeEndsFollowingOfMinors(t *testing.T) {
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, ann} {
-		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User})
+		do[*pb.SendFriendResponse](s, eve, "Friends.SendRequest", &pb.SendFriendRequest{UserId: c.User})
 		do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 		if !s.follow(eve, c.User) {
 			t.Fatalf("a friend cannot follow %s", c.User)

@@ -21,7 +21,7 @@ var relationships = []relationship{
 	{"unanswered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, false) }},
 	{"answered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, true) }},
 	{"friend request", func(s *server, from, to entity.Caller) func() bool {
-		s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		s.Try(from, "Friends.SendRequest", &pb.SendFriendRequest{UserId: to.User})
 		return func() bool {
 			return len(do[*pb.ListFriendRequestsResponse](s, to, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests) > 0
 		}
@@ -32,7 +32,7 @@ var relationships = []relationship{
 	}},
 	{"friendship by rule", func(s *server, from, to entity.Caller) func() bool {
 		s.Try(to, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
-		s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		s.Try(from, "Friends.SendRequest", &pb.SendFriendRequest{UserId: to.User})
 		return func() bool { return len(s.friends(from))+len(s.friends(to)) > 0 }
 	}},
 	{"follow", func(s *server, from, to entity.Caller) func() bool {
@@ -85,7 +85,7 @@ func (s *server) isIn(c entity.Caller, group uint64) func() bool {
 }
 
 func (s *server) befriendIfHeard(from, to entity.Caller) {
-	s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+	s.Try(from, "Friends.SendRequest", &pb.SendFriendRequest{UserId: to.User})
 	s.Try(to, "Friends.Accept", &pb.AcceptFriendRequest{UserId: from.User})
 }
 
@@ -122,7 +122,7 @@ func (c ageCorrection) survives(s *server, name string, said int) bool {
 	}
 	switch c.ground {
 	case "open":
-		for _, act := range []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_FOLLOW, pb.Act_INVITE} {
+		for _, act := range []pb.PrivacyAction{pb.PrivacyAction_SEND_MESSAGE, pb.PrivacyAction_FOLLOW, pb.PrivacyAction_INVITE} {
 			s.Try(to, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
 		}
 	case "friends":

@@ -27,8 +27,8 @@ func (g *albumFixture) createFriendsAlbum(friends ...entity.Caller) {
 }
 
 func (g *albumFixture) makeFriends(a, b entity.Caller) {
-	do[*pb.AskFriendResponse](g.server, b, "Friends.Ask", &pb.AskFriendRequest{UserId: a.User})
-	do[*pb.AskFriendResponse](g.server, a, "Friends.Ask", &pb.AskFriendRequest{UserId: b.User})
+	do[*pb.SendFriendResponse](g.server, b, "Friends.SendRequest", &pb.SendFriendRequest{UserId: a.User})
+	do[*pb.SendFriendResponse](g.server, a, "Friends.SendRequest", &pb.SendFriendRequest{UserId: b.User})
 }
 
 // makeMinor makes all people adults but one.
@@ -233,7 +233,7 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reportItem(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
 	uploadAgain := func(like string) string {
 		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
+		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})
 		return ref
 	}
 	for ref, want := range map[string]bool{own: true, unwanted: false, requested: false, reported: false} {
@@ -257,14 +257,14 @@ func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
 		}
 		g.WaitAndSettle(time.Second)
 	}
-	for i := 0; g.CountRows("RemovalPlea") < 300; i++ { // They cannot plead about what is hidden.
+	for i := 0; g.CountRows("RemovalRequest") < 300; i++ { // They cannot plead about what is hidden.
 		troll := g.SignUp(fmt.Sprint("another", i))
 		for id := 31; id <= 60; id++ {
 			g.requestRemoval(troll, id)
 		}
 	}
-	if err := g.requestRemoval(g.people[3], 100); err != nil || g.CountRows("RemovalPlea") != 300 {
-		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalPlea"))
+	if err := g.requestRemoval(g.people[3], 100); err != nil || g.CountRows("RemovalRequest") != 300 {
+		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalRequest"))
 	}
 }
 

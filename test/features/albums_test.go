@@ -29,7 +29,7 @@ func newAlbumFixture(t *testing.T, members int) *albumFixture {
 // add uploads a picture, and adds it so many times.
 func (g *albumFixture) add(who entity.Caller, times int) (ref string) {
 	ref = do[*pb.BeginFileResponse](g.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-	g.CallInternal(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
+	g.CallInternal(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})
 	for ; times > 0; times -= 10 {
 		do[*pb.AddToAlbumResponse](g.server, who, "Albums.Add", g.addRequest(ref, min(times, 10)))
 	}
@@ -57,7 +57,7 @@ func (g *albumFixture) canFetch(who entity.Caller, ref string) bool {
 }
 
 func (g *albumFixture) requestRemoval(who entity.Caller, id int) *entity.Error {
-	_, err := g.Try(who, "Albums.Plead", &pb.PleadRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
+	_, err := g.Try(who, "Albums.RequestRemoval", &pb.RequestRemovalRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
 	return err
 }
 
@@ -136,7 +136,7 @@ func TestAlbums_BlockHidesNoRemovalRequestFromModerator(t *testing.T) {
 	if err := g.requestRemoval(g.people[2], 1); err != nil {
 		t.Fatal(err)
 	}
-	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Notices.List", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_PLEADED {
+	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Notices.List", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_REMOVAL_REQUESTED {
 		t.Errorf("the moderator's notices are %v, want the plea", all)
 	}
 }
@@ -158,7 +158,7 @@ func TestAlbums_ItemsAreExportedAndErasedWithUploader(t *testing.T) {
 	g.DeleteAccount(uploader)
 	g.WaitAndSettle(time.Minute)
 	album := do[*pb.GetAlbumResponse](g.server, asker, "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq}).Album
-	if g.CountRowsWith("canary") > 0 || album.Items != 0 || album.Pleas[0].State != pb.RemovalPlea_REMOVED {
+	if g.CountRowsWith("canary") > 0 || album.Items != 0 || album.RemovalRequests[0].State != pb.RemovalRequest_REMOVED {
 		t.Errorf("%d rows have their captions, and the album is %v", g.CountRowsWith("canary"), album)
 	}
 }

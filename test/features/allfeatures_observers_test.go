@@ -96,14 +96,14 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{"direct", "member", "stranger", "follower"} {
-		silent, calls := newObserverFixture(t), len(pb.Act_name)-1
+		silent, calls := newObserverFixture(t), len(pb.PrivacyAction_name)-1
 		if who == "follower" { // Whom ann has removed, and does not follow any more.
 			silent.act("Pages.Remove", fmt.Sprintf("user_id: %q", who))
 			silent.act("Pages.Unfollow", fmt.Sprintf("user_id: %q", who))
 			calls += 2
 		}
-		for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
-			silent.act("Privacy.Except", fmt.Sprintf("act: %s user_ids: %q rule: REFUSED", act, who))
+		for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; pb.PrivacyAction_name[int32(act)] != ""; act++ {
+			silent.act("Privacy.SetException", fmt.Sprintf("act: %s user_ids: %q rule: REFUSED", act, who))
 		}
 		blocked := newObserverFixture(t)
 		blocked.act("Privacy.Block", fmt.Sprintf("user_id: %q", who))
@@ -121,8 +121,8 @@ func TestAges_MinorLooksLikeSilence(t *testing.T) {
 	t.Parallel()
 	silent, minor := newObserverFixture(t), newObserverFixture(t)
 	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
-	for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
-		silent.act("Privacy.Except", fmt.Sprintf(`act: %s user_ids: "stranger" rule: REFUSED`, act))
+	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; pb.PrivacyAction_name[int32(act)] != ""; act++ {
+		silent.act("Privacy.SetException", fmt.Sprintf(`act: %s user_ids: "stranger" rule: REFUSED`, act))
 		if act > 1 {
 			minor.skipCall()
 		}
@@ -193,10 +193,10 @@ func newObserverFixture(t *testing.T) *observerFixture {
 	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})
 	do[*pb.SaveContactResponse](s.server, me, "Contacts.Save", &pb.SaveContactRequest{UserId: "contact", FirstName: "Con"})
 	do[*pb.ClaimNameResponse](s.server, me, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "ann_the_first"})
-	do[*pb.AskFriendResponse](s.server, me, "Friends.Ask", &pb.AskFriendRequest{UserId: "friend"})
+	do[*pb.SendFriendResponse](s.server, me, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "friend"})
 	do[*pb.AcceptFriendResponse](s.server, caller(1, "friend"), "Friends.Accept", &pb.AcceptFriendRequest{UserId: ann})
-	do[*pb.AskFriendResponse](s.server, me, "Friends.Ask", &pb.AskFriendRequest{UserId: "former"})
-	do[*pb.AskFriendResponse](s.server, caller(1, "asker"), "Friends.Ask", &pb.AskFriendRequest{UserId: ann})
+	do[*pb.SendFriendResponse](s.server, me, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "former"})
+	do[*pb.SendFriendResponse](s.server, caller(1, "asker"), "Friends.SendRequest", &pb.SendFriendRequest{UserId: ann})
 	open := func(who string) uint64 {
 		id := do[*pb.OpenDirectResponse](s.server, me, "Directs.Open", &pb.OpenDirectRequest{UserId: who}).ConversationId
 		do[*pb.AcceptDirectResponse](s.server, caller(1, who), "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: id})

@@ -209,7 +209,7 @@ func (s *visibilityFixture) runCalls(when string) {
 // upload stores a file, as the gateway does, and returns its ref.
 func (s *visibilityFixture) upload(who entity.Caller) string {
 	ref := do[*pb.BeginFileResponse](s.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 1}).Ref
-	finish := &pb.FinishFileRequest{Ref: ref, Facts: &pb.FileFacts{Bytes: 1}}
+	finish := &pb.FinishFileRequest{Ref: ref, Metadata: &pb.FileMetadata{Bytes: 1}}
 	if out, err := s.Call(&entity.Call{Method: s.Registry.ByName("Files.Finish"), To: who.Ref(), Caller: who, Req: finish}); err != nil || out.Err != nil {
 		s.T.Fatalf("Files.Finish: %v %v", err, out.Err)
 	}

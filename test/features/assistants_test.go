@@ -207,7 +207,7 @@ func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)
 	reader, author := d.people[0], d.people[1]
-	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
+	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
 	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "canary")}
 	leaves := func() bool {
 		call, _ := d.Registry.NewInternalCall(reader, req)

@@ -181,7 +181,7 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 			put(rows, wideKey(ref, viewTable, place(1, last>>8)), &pb.ViewChange{By: 3})
 		}, "the views of level 0 do not add up to those of level 1"},
 		{"a view of what is not there", func(rows *sim.Model, ref entity.Ref) {
-			put(rows, wideKey(ref, viewedTable, entity.Key{}.U32(2)), &pb.Viewed{Seq: last + 1})
+			put(rows, wideKey(ref, viewedTable, entity.Key{}.U32(2)), &pb.ViewPosition{Seq: last + 1})
 		}, fmt.Sprintf("member 2 has viewed up to %d, but the last event is %d", last+1, last)},
 		{"an admin who is none", func(rows *sim.Model, ref entity.Ref) {
 			put(rows, rowKey(ref, staffTable, entity.Key{}.U64(r.subscribers[0].Number)), &pb.Staff{})

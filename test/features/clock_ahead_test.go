@@ -75,7 +75,7 @@ func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 		ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
 	})
 	found := func() bool {
-		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.Discovered_MEETUP})
+		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.DiscoveryItem_MEETUP})
 		return strings.Contains(fmt.Sprint(reply), "Regatta")
 	}
 	before := found()

@@ -19,7 +19,7 @@ func (s *server) moveTime(by time.Duration) {
 }
 
 func (s *server) isErased(c entity.Caller) bool {
-	return s.CallInternal(c, "Accounts.Erasure", &pb.ErasureRequest{}).Reply.(*pb.ErasureResponse).ErasedAt != 0
+	return s.CallInternal(c, "Accounts.ErasureStatus", &pb.ErasureStatusRequest{}).Reply.(*pb.ErasureStatusResponse).ErasedAt != 0
 }
 
 // beginWaits returns a server on which ann has asked for a copy and for the end of the account.
@@ -117,7 +117,7 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 	leaving, ann := beginWaits(t, 0)
 	idle := newServer(t)
 	pol, _ := policy.Profile("dev")
-	policy.KeyOf("account_idle_kept").Set(&pol, month)
+	policy.KeyOf("idle_account_ttl").Set(&pol, month)
 	idle.Policy(pol)
 	idle.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	idle.moveTime(month) // The warning.

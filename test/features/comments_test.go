@@ -180,7 +180,7 @@ func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	d := &tribeFixture{server: s, people: []entity.Caller{ann, eve, kim}}
 	d.createTribeWithPost("Paddlers")
-	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
+	do[*pb.SendFriendResponse](s, kim, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "ann"})
 	do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
 	d.post = d.postFor(ann, pb.TextContent("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
 	d.thread = do[*pb.OpenThreadResponse](s, ann, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId

@@ -43,7 +43,7 @@ func TestContacts_HiddenNumberLooksUnregistered(t *testing.T) {
 		if user == "quiet" {
 			audience = pb.Audience_NOBODY
 		}
-		do[*pb.SetPrivacyResponse](s, caller(1, user), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: audience})
+		do[*pb.SetPrivacyResponse](s, caller(1, user), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: audience})
 	}
 	do[*pb.BlockResponse](s, caller(1, "blocks"), "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
@@ -57,7 +57,7 @@ func TestContacts_HiddenNumberLooksUnregistered(t *testing.T) {
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)
 		}
-		sealed := out.Tells[0].Call.Req.(*pb.LookForNumbersRequest).Numbers[0]
+		sealed := out.Tells[0].Call.Req.(*pb.LookUpNumbersRequest).Numbers[0]
 		rowsRead := &readCounter{Reader: s.Rows()}
 		found := s.Registry.Query(rowsRead, &entity.Call{
 			Method: s.Registry.ByName("Contacts.Find"), To: entity.Name(1, sealed), Caller: ann, Req: &pb.FindNumberRequest{Number: sealed},
@@ -134,7 +134,7 @@ func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
 	do[*pb.DeleteAccountResponse](s, eve, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: eve.User})
 	again := s.SignUp("leo")
 	s.signIn(again, bobsNumber)
-	do[*pb.SetPrivacyResponse](s, again, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, again, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
 	s.WaitAndSettle(24 * time.Hour)
 	s.signIn(kim, 15550000007) // This begins a search.
 	s.importBob(kim)

@@ -72,10 +72,10 @@ func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
 		return do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "canary", Limit: 1}).Cursor
 	}
 	shows := func(to pb.Audience) {
-		do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_FOLLOWS, Audience: to})
+		do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_FOLLOWS, Audience: to})
 	}
 	shows(pb.Audience_NOBODY)
-	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	before := first()
 	for i := range 5 {
 		do[*pb.FollowResponse](s, s.SignUp(fmt.Sprint("fan", i)), "Pages.Follow", &pb.FollowRequest{UserId: star.User})
@@ -135,7 +135,7 @@ func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string,
 	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
 	req := &pb.CreateMeetupRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
 	if times > 1 {
-		req.Repetition = &pb.Repetition{Every: pb.Repetition_WEEK, Times: times}
+		req.Recurrence = &pb.Recurrence{Every: pb.Recurrence_WEEK, Times: times}
 	}
 	return do[*pb.CreateMeetupResponse](s, c, "Meetups.Create", req).Seq
 }
@@ -147,7 +147,7 @@ func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 	s.createWeeklyMeetup(owner, id, "At home", 1, 1)
 	s.createMeetup(owner, id, "In Paris", pb.Readers_PUBLIC)
 	inParis := func() []string {
-		return s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, District: "851fb467fffffff"})
+		return s.discover(reader, &pb.DiscoverRequest{Kind: pb.DiscoveryItem_MEETUP, District: "851fb467fffffff"})
 	}
 	if got := inParis(); len(got) != 2 {
 		t.Errorf("%q is found, want both", got)
@@ -174,7 +174,7 @@ func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	check := func(when string, first ...string) {
 		t.Helper()
 		for _, words := range []string{"", "walk"} {
-			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
+			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.DiscoveryItem_MEETUP, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
 				t.Errorf("%s the order for %q is %q", when, words, got)
 			}
 		}
@@ -198,9 +198,9 @@ func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 		t.Error("tags and a district are stored without a consent")
 	}
 	do[*pb.SetListedPageResponse](s, owner, "Discovery.SetPage", own)
-	do[*pb.ExceptPrivacyResponse](s, owner, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, UserIds: []string{former.User}, Rule: pb.ExceptPrivacyRequest_REFUSED})
+	do[*pb.SetPrivacyExceptionResponse](s, owner, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_BIO, UserIds: []string{former.User}, Rule: pb.SetPrivacyExceptionRequest_REFUSED})
 	finds := func(who entity.Caller) (n int) {
-		for _, req := range []*pb.DiscoverRequest{{Kind: pb.Discovered_PAGE, Tag: "sea kayak"}, {Kind: pb.Discovered_PAGE, District: paris}, {Tag: "owls", District: paris}, {Words: "kayak"}} {
+		for _, req := range []*pb.DiscoverRequest{{Kind: pb.DiscoveryItem_PAGE, Tag: "sea kayak"}, {Kind: pb.DiscoveryItem_PAGE, District: paris}, {Tag: "owls", District: paris}, {Words: "kayak"}} {
 			n += len(s.discover(who, req))
 		}
 		return n
@@ -231,7 +231,7 @@ func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 		}
 		do[*pb.ChangeMeetupResponse](s, owner, "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Description: new(string(text))})
 	}
-	if got := s.discover(owner, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+	if got := s.discover(owner, &pb.DiscoverRequest{Kind: pb.DiscoveryItem_MEETUP, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
 		t.Errorf("%v is found by the new description", got)
 	}
 }
@@ -259,7 +259,7 @@ func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	tells := s.countTells(tribe) - before
 	began := s.Now()
 	for range 60 {
-		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_MEETUP}); strings.Contains(fmt.Sprint(reply), "Regatta") {
+		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.DiscoveryItem_MEETUP}); strings.Contains(fmt.Sprint(reply), "Regatta") {
 			break
 		}
 		s.moveTime(time.Second)
@@ -299,14 +299,14 @@ func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, reade
 }
 
 func (s *server) rowsOfDirectory() int {
-	return s.CountRows("KeyedEntry") + s.CountRows("ShelfEntry") + s.CountRows("Shelved")
+	return s.CountRows("KeyedEntry") + s.CountRows("DirectoryEntry") + s.CountRows("Shelved")
 }
 
 func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 	t.Parallel()
 	owner, reader := caller(1, "owner"), caller(1, "reader")
 	erased := func(s *server, _ uint64) {
-		s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+		s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 		s.DeleteAccount(owner)
 	}
 	tribe := func(s *server) uint64 {
@@ -324,8 +324,8 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 	thenHidden := func(ends func(*server, uint64)) func(*server, uint64) {
 		return func(s *server, id uint64) {
 			ends(s, id)
-			if got := s.discover(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.CountRows("ShelfEntry") != 1 {
-				s.T.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.CountRows("ShelfEntry"))
+			if got := s.discover(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.CountRows("DirectoryEntry") != 1 {
+				s.T.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.CountRows("DirectoryEntry"))
 			}
 			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
 		}
@@ -484,11 +484,11 @@ func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
-	d.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	d.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	for _, gone := range d.people[:2] {
 		d.DeleteAccount(gone)
-		if got := d.discover(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.CountRows("ShelfEntry") != 1 {
-			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.CountRows("ShelfEntry"))
+		if got := d.discover(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.CountRows("DirectoryEntry") != 1 {
+			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.CountRows("DirectoryEntry"))
 		}
 	}
 }

@@ -119,7 +119,7 @@ func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
 			do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
 		},
 		"only wants friends": func(s *server) {
-			s.Try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+			s.Try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 		},
 	} {
 		for when, got := range map[string]string{"before": world(maxEncounterDelay, refuses, nothing, ann, "bob"), "after": world(maxEncounterDelay, nothing, refuses, ann, "bob")} {
@@ -150,14 +150,14 @@ func TestEncounters_MutualWaveAllowsMessagesUntilExpiry(t *testing.T) {
 		"forgotten":    func(s *server) { s.Try(me, "Encounters.Forget", &pb.ForgetEncounterRequest{UserId: "bob"}) },
 		"time is over": func(s *server) { s.Wait(14 * 24 * time.Hour) },
 		"left out": func(s *server) {
-			s.Try(me, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+			s.Try(me, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 		},
 	} {
 		s := newServer(t)
 		var may []bool
 		look := func() {
 			s.WithView(me, func(v *entity.View) {
-				may = append(may, user.May(v, user.Requester{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
+				may = append(may, user.May(v, user.Requester{Caller: caller(1, "bob")}, pb.PrivacyAction_SEND_MESSAGE).Allowed)
 			})
 		}
 		s.enableEncounters(ann, "bob")
@@ -185,8 +185,8 @@ func TestEncounters_DailyEncounterNotifiesOnceUnlessFriends(t *testing.T) {
 		s := newServer(t)
 		s.enableEncounters(ann, "bob")
 		if c.friends {
-			do[*pb.AskFriendResponse](s, caller(1, ann), "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
-			do[*pb.AskFriendResponse](s, caller(1, "bob"), "Friends.Ask", &pb.AskFriendRequest{UserId: ann})
+			do[*pb.SendFriendResponse](s, caller(1, ann), "Friends.SendRequest", &pb.SendFriendRequest{UserId: "bob"})
+			do[*pb.SendFriendResponse](s, caller(1, "bob"), "Friends.SendRequest", &pb.SendFriendRequest{UserId: ann})
 		}
 		var told []int
 		for day := 0; day < 20; day += c.every {
@@ -208,7 +208,7 @@ func (s *server) rowsOfEncounters() map[string]int {
 	found := map[string]int{}
 	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
 		name, _ := s.Registry.TableOf(key)
-		if slices.Contains([]string{"ReportedWords", "WaitingWord", "Meeting", "MeetingLead", "Encounter", "MutualWave"}, name) {
+		if slices.Contains([]string{"ReportedWords", "WaitingWord", "Meeting", "MeetingLink", "Encounter", "MutualWave"}, name) {
 			found[name]++
 		}
 		return true
@@ -241,7 +241,7 @@ func checkNoEncounterRows(t *testing.T, ann string) {
 		"a minor":      func(s *server) { s.correctToMinor(me) },
 		"time is over": func(s *server) { s.Wait(14*24*time.Hour + 7*time.Hour) },
 		"erased": func(s *server) {
-			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+			s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 			s.DeleteAccount(me)
 		},
 	} {
@@ -348,7 +348,7 @@ func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
 // Whom people meet is used for nothing else: no recommendation, no search and no advertisement can read it.
 func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 	t.Parallel()
-	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLead|Encounter)Key\b`)
+	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLink|Encounter)Key\b`)
 	root, readers := os.DirFS("../.."), map[string]bool{}
 	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (d.Name() == "node_modules" || d.Name() == ".git" || path == "actors/pb") {
@@ -377,8 +377,8 @@ func TestEncounters_WaveDoesNotOutliveSendersEncounter(t *testing.T) {
 	s.Wait(maxEncounterDelay)
 	part := s.encounters(ann)[0].Part
 	do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
-	s.CallInternal(me, "Encounters.Unlearn", &pb.UnlearnEncounterRequest{User: bob.Number})
-	s.CallInternal(me, "Encounters.Learn", &pb.LearnEncounterRequest{UserId: "bob", Part: part})
+	s.CallInternal(me, "Encounters.Remove", &pb.RemoveEncounterRequest{User: bob.Number})
+	s.CallInternal(me, "Encounters.Add", &pb.AddEncounterRequest{UserId: "bob", Part: part})
 	if do[*pb.WaveResponse](s, bob, "Encounters.Wave", &pb.WaveRequest{UserId: ann}).Both {
 		t.Errorf("he is told that both have waved, and she has %v", s.encounters(ann))
 	}

@@ -14,7 +14,7 @@ import (
 // reuseID erases somebody, and signs up the next person with their id.
 func (s *server) reuseID(c entity.Caller) {
 	s.T.Helper()
-	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	s.DeleteAccount(c)
 	s.WaitAndSettle(31 * 24 * time.Hour)
 	if out := s.CallInternal(c, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix(), PhoneNumber: bobsNumber}); out.Err != nil {
@@ -30,7 +30,7 @@ func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
 	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
 	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.SaveContactResponse](s, cid, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
-	do[*pb.ExceptPrivacyResponse](s, cid, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+	do[*pb.SetPrivacyExceptionResponse](s, cid, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
 	do[*pb.RemoveContactResponse](s, cid, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "bob"})
 	s.reuseID(bob)
 	for _, other := range []entity.Caller{ann, cid} {
@@ -49,7 +49,7 @@ func TestErasure_SuccessorNeedsMessageRequest(t *testing.T) {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
 		chat := s.OpenDirect(ann, bob)
-		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: rule})
 		s.reuseID(bob)
 		if s.dialogs(ann)[0].Peer == "bob" {
 			t.Error("the old chat has the name of the next bob")
@@ -162,8 +162,8 @@ func TestErasure_EndsIncomingFriendRequests(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
-	do[*pb.AskFriendResponse](s, ann, "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
-	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	do[*pb.SendFriendResponse](s, ann, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "bob"})
+	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	s.DeleteAccount(bob)
 	if got := do[*pb.ListFriendRequestsResponse](s, ann, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests; len(got) > 0 {
 		t.Errorf("ann has the requests %v", got)

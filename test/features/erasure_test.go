@@ -155,7 +155,7 @@ func TestErasure_MutualErasureTerminates(t *testing.T) {
 	s.DeleteAccount(mia)
 	pol, _ := policy.Profile("dev")
 	tells := []*entity.Tell{{From: mum.Ref(), Number: 100, Call: entity.Call{
-		Method: s.Registry.ByName("Accounts.ForgetRelative"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelativeRequest{User: mum.Number},
+		Method: s.Registry.ByName("Accounts.ForgetRelation"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelationRequest{User: mum.Number},
 	}}}
 	for n := 0; len(tells) > 0; n++ {
 		if n == 1000 {
@@ -185,7 +185,7 @@ func TestErasure_ReachesConversationUnknownToUser(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	alice := s.SignUp("alice")
-	do[*pb.SetPrivacyResponse](s, alice, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
+	do[*pb.SetPrivacyResponse](s, alice, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
 	id := do[*pb.OpenDirectResponse](s, s.SignUp("eve"), "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
 	const members = 0x10
 	key := rowKey(entity.Conversation(1, id), members, pb.MemberKey{User: alice.Number}.AppendTo(nil))
@@ -205,8 +205,8 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 		begin      func(p *pushFixture, who string)
 	}{
 		{"FormerName", "FormerHolder", 7 * 24 * time.Hour, func(p *pushFixture, who string) {
-			p.run(who, "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
-			p.run(who, "Logins.Keep", `proved {id: 2 credential {way: MAIL name: "+other"}}`)
+			p.run(who, "Logins.SignInDevice", `first {id: 1 credential {method: MAIL name: "+mail"}} create: true`)
+			p.run(who, "Logins.StoreCredential", `proved {id: 2 credential {method: MAIL name: "+other"}}`)
 		}},
 		{"PushToken", "PushHolder", 270 * 24 * time.Hour, func(p *pushFixture, who string) {
 			p.register(who, `provider: FCM token: "the-token-of-bob"`)
@@ -222,7 +222,7 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 			outlived = p.CountRows(c.other) > 0
 			p.correctClock(c.life) // With a clock that was ahead, the next sweep is far away.
 			if c.own == "FormerName" {
-				p.run(who, "Logins.Confirm", `proved {id: 3 credential {way: MAIL name: "+other"}}`)
+				p.run(who, "Logins.Confirm", `proved {id: 3 credential {method: MAIL name: "+other"}}`)
 			}
 			p.DeleteAccount(caller(1, who))
 			if p.WaitAndSettle(time.Minute); p.CountRows(c.other) > 0 {

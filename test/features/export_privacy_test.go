@@ -71,7 +71,7 @@ func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 		blocks       = `ann Privacy.Block user_id: "$who"`
 		expels       = `ann Groups.Remove conversation_id: $team user_id: "$who"`
 		forgives     = `ann Groups.Unban conversation_id: $team user_id: "$who"`
-		befriends    = `they Friends.Ask user_id: "ann"`
+		befriends    = `they Friends.SendRequest user_id: "ann"`
 		writes       = `they Directs.Open user_id: "ann"`
 	)
 	for _, c := range []struct {

@@ -20,8 +20,8 @@ func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
 		}
 		return out.Reply
 	}
-	call("Files.Unshelve", &pb.UnshelveRequest{Object: "the first object"})
-	call("Files.Unshelve", &pb.UnshelveRequest{Object: "the second object"})
+	call("Files.ReleaseBlob", &pb.ReleaseBlobRequest{Object: "the first object"})
+	call("Files.ReleaseBlob", &pb.ReleaseBlobRequest{Object: "the second object"})
 	s.moveTime(400 * 24 * time.Hour)
 	if got := call("Files.Discarded", &pb.DiscardedRequest{Seq: 1}).(*pb.DiscardedResponse).Object; got != "the first object" {
 		t.Errorf("after a year the object is %q", got)

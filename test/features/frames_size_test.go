@@ -59,7 +59,7 @@ func TestFrames_FriendsPageWithTagsFits(t *testing.T) {
 	}
 	for i := range friends {
 		id := fmt.Sprint("friend", i)
-		do[*pb.AskFriendResponse](s, caller(1, id), "Friends.Ask", &pb.AskFriendRequest{UserId: "alice"})
+		do[*pb.SendFriendResponse](s, caller(1, id), "Friends.SendRequest", &pb.SendFriendRequest{UserId: "alice"})
 		do[*pb.TagFriendResponse](s, alice, "Friends.Tag", &pb.TagFriendRequest{UserId: id, Tags: tags})
 	}
 	listed := 0

@@ -26,7 +26,7 @@ func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 	var answers []entity.Answers
 	for i, guess := range []string{"red", "green", "white", "black", "blue"} {
 		bob.Device = fmt.Sprint("device", i)
-		call, refused := s.Registry.NewCall(s.Registry.ByName("Friends.Ask"), bob, &pb.AskFriendRequest{UserId: "ann", RequestId: "1", Answers: []string{guess}})
+		call, refused := s.Registry.NewCall(s.Registry.ByName("Friends.SendRequest"), bob, &pb.SendFriendRequest{UserId: "ann", RequestId: "1", Answers: []string{guess}})
 		if refused != nil {
 			t.Fatal(refused)
 		}
@@ -43,7 +43,7 @@ func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 		turn.Answers = answers[i]
 		out := memory.Step(s.Registry, call, turn)
 		s.Rows().Commit(out.Writes)
-		reply, _ := out.Reply.(*pb.AskFriendResponse)
+		reply, _ := out.Reply.(*pb.SendFriendResponse)
 		switch {
 		case i < 3 && !reply.GetWrong():
 			t.Errorf("guess %d: %v, %v; want that it is wrong", i+1, reply, out.Err)
@@ -60,7 +60,7 @@ func TestFriends_AutoAcceptRespectsLimit(t *testing.T) {
 	star := s.SignUp("star")
 	do[*pb.SetFriendRulesResponse](s, star, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	for i := range 5 {
-		s.Try(caller(1, fmt.Sprint("fan", i)), "Friends.Ask", &pb.AskFriendRequest{UserId: "star"})
+		s.Try(caller(1, fmt.Sprint("fan", i)), "Friends.SendRequest", &pb.SendFriendRequest{UserId: "star"})
 	}
 	if n := len(do[*pb.ListFriendsResponse](s, star, "Friends.List", &pb.ListFriendsRequest{}).Friends); n != 2 {
 		t.Errorf("star has %d friends, want 2", n)

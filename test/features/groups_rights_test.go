@@ -38,14 +38,14 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 		content string
 		needs   bool
 	}{
-		{pb.Right_SEND_PICTURES, image, true},
-		{pb.Right_SEND_PICTURES, `sticker{media{ref:"a"}}`, true},
-		{pb.Right_SEND_PICTURES, `link{url:"u" media{ref:"a"}}`, true},
-		{pb.Right_SEND_PICTURES, `album{items{` + image + `} items{` + video + `}}`, true},
-		{pb.Right_SEND_PICTURES, `album{items{` + image + `} items{video{media{ref:"b"}}}}`, true},
-		{pb.Right_SEND_PICTURES, video, false},
-		{pb.Right_SEND_PICTURES, `video{media{ref:"b"}}`, false},
-		{pb.Right_SEND_FILMS, `album{items{` + image + `} items{` + video + `}}`, true},
+		{pb.Right_SEND_IMAGES, image, true},
+		{pb.Right_SEND_IMAGES, `sticker{media{ref:"a"}}`, true},
+		{pb.Right_SEND_IMAGES, `link{url:"u" media{ref:"a"}}`, true},
+		{pb.Right_SEND_IMAGES, `album{items{` + image + `} items{` + video + `}}`, true},
+		{pb.Right_SEND_IMAGES, `album{items{` + image + `} items{video{media{ref:"b"}}}}`, true},
+		{pb.Right_SEND_IMAGES, video, false},
+		{pb.Right_SEND_IMAGES, `video{media{ref:"b"}}`, false},
+		{pb.Right_SEND_VIDEOS, `album{items{` + image + `} items{` + video + `}}`, true},
 		{pb.Right_SEND_VOICE, `voice{media{ref:"a"}}`, true},
 		{pb.Right_SEND_FILES, `file{media{ref:"a"} name:"a"}`, true},
 		{pb.Right_SEND_LINKS, `link{url:"u"}`, true},
@@ -92,7 +92,7 @@ func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 	tribe := s.createPublicTribe(ann)
 	s.Join(bob, tribe)
 	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "a post")}).ConversationId
-	s.restrict(ann, tribe, bob, pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS)
+	s.restrict(ann, tribe, bob, pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS)
 	for content, to := range map[string]uint64{
 		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,
 		`image{media{ref:"a"}}`: thread, `text{text:"shop.com"}`: thread,
@@ -138,7 +138,7 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"shortly before the tenant deletes it": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			s.SetLimits(map[string]any{"admin_log_originals": true, "message_life": 47 * time.Hour})
+			s.SetLimits(map[string]any{"admin_log_originals": true, "message_ttl": 47 * time.Hour})
 			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"in a small group": {false, func(s *server, ann, bob entity.Caller, _ uint64) (uint64, uint64) {

@@ -144,8 +144,8 @@ func (s *server) createChannel(c entity.Caller) uint64 {
 func (s *server) uploadImage(c entity.Caller) *pb.Content {
 	s.T.Helper()
 	ref := do[*pb.BeginFileResponse](s, c, "Files.Begin", &pb.BeginFileRequest{Bytes: 1000}).Ref
-	facts := &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: "image/jpeg", Bytes: 1000, Width: 8, Height: 6}
-	s.CallInternal(c, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Facts: facts})
+	facts := &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: "image/jpeg", Bytes: 1000, Width: 8, Height: 6}
+	s.CallInternal(c, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Metadata: facts})
 	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}
 }
 

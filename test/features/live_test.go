@@ -224,17 +224,17 @@ func TestLive_SenderLearnsOnlyOwnExclusions(t *testing.T) {
 		s.startLive(ann, conversationID)
 		want := func(when string, who entity.Caller, unseen bool) {
 			t.Helper()
-			if got := do[*pb.LiveNowResponse](s, who, "Live.Now", &pb.LiveNowRequest{ConversationId: conversationID}).Live[0].Unseen; got != unseen {
+			if got := do[*pb.ListLiveResponse](s, who, "Live.List", &pb.ListLiveRequest{ConversationId: conversationID}).Live[0].Unseen; got != unseen {
 				t.Errorf("direct: %v, %s: unseen is %v for %s", direct, when, got, who.User)
 			}
 		}
 		want("by default", ann, false)
-		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_LIVE, Audience: pb.Audience_NOBODY})
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_LIVE, Audience: pb.Audience_NOBODY})
 		want("for nobody", ann, true)
 		want("for nobody", bob, false)
 		do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 		want("for nobody, and he has blocked her", ann, true)
-		do[*pb.ExceptPrivacyResponse](s, ann, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_LIVE, UserIds: []string{"bob"}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+		do[*pb.SetPrivacyExceptionResponse](s, ann, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_LIVE, UserIds: []string{"bob"}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
 		want("with an exception for him, who has blocked her", ann, false)
 	}
 }
@@ -315,7 +315,7 @@ func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
 	w := s.startLive(ann, conversationID)
 	for who, want := range map[entity.Caller]int{ann: 1, bob: 0} {
 		do[*pb.DeleteResponse](s, who, "Messages.Delete", &pb.DeleteRequest{ConversationId: conversationID, Seqs: []uint64{w.seq}})
-		if got := do[*pb.LiveNowResponse](s, who, "Live.Now", &pb.LiveNowRequest{ConversationId: conversationID}).Live; len(got) != want {
+		if got := do[*pb.ListLiveResponse](s, who, "Live.List", &pb.ListLiveRequest{ConversationId: conversationID}).Live; len(got) != want {
 			t.Errorf("%s finds %v, want %d", who.User, got, want)
 		}
 	}
@@ -330,7 +330,7 @@ func TestLive_EarlyMoveIsIgnored(t *testing.T) {
 	for near := range uint32(3) { // Each would be stored.
 		must[*pb.MoveLiveResponse](c, ann, "Live.Move", &pb.MoveLiveRequest{ConversationId: conversationID, Seq: seq, Point: &pb.LivePoint{}, NearM: 1 + near})
 	}
-	if got := must[*pb.LiveNowResponse](c, ann, "Live.Now", &pb.LiveNowRequest{ConversationId: conversationID}).Live[0].NearM; got != 1 {
+	if got := must[*pb.ListLiveResponse](c, ann, "Live.List", &pb.ListLiveRequest{ConversationId: conversationID}).Live[0].NearM; got != 1 {
 		t.Errorf("Move %d had an effect, want only the first", got)
 	}
 }

@@ -83,7 +83,7 @@ func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
 func TestMeetups_TokenTheftRevokesCalendars(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.run("dora", "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
+	p.run("dora", "Logins.SignInDevice", `first {id: 1 credential {method: MAIL name: "+mail"}} create: true`)
 	p.run("dora", "Calendars.Open", `request_id: "1"`)
 	p.run("dora", "Logins.Rotate", "login: 1 request: 7")
 	if p.run("dora", "Logins.Rotate", "login: 1 request: 8").(*pb.RotateResponse).IssuedAt != 0 {
@@ -130,12 +130,12 @@ func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
 
 func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 2}})
 	_, _ = o.attend(o.people[1], 1, 0)
 	_, _ = o.attend(o.people[1], 2, 0)
 	do[*pb.CancelMeetupResponse](o.server, o.people[0], "Meetups.Cancel", &pb.CancelMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Date: 2})
 	o.WaitAndSettle(9 * 24 * time.Hour)
-	if all := o.notices(o.people[1]); !slices.ContainsFunc(all, func(n *pb.PostNotice) bool { return n.Why == pb.PostNotice_CALLED_OFF }) {
+	if all := o.notices(o.people[1]); !slices.ContainsFunc(all, func(n *pb.PostNotice) bool { return n.Why == pb.PostNotice_CANCELLED }) {
 		t.Errorf("they have not looked yet, and find only %v", all)
 	}
 }
@@ -174,7 +174,7 @@ func TestMeetups_BlockerIsHiddenFromOrganiser(t *testing.T) {
 	o.rsvp(guest, pb.Attendance_GOING)
 	o.Block(guest, organiser)
 	o.WaitAndSettle(time.Second)
-	listed := do[*pb.MeetupPeopleResponse](o.server, organiser, "Meetups.People", &pb.MeetupPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
+	listed := do[*pb.MeetupAttendeesResponse](o.server, organiser, "Meetups.Attendees", &pb.MeetupAttendeesRequest{ConversationId: o.tribe, Seq: o.seq}).People
 	if own := do[*pb.MyMeetupsResponse](o.server, guest, "Meetups.Mine", &pb.MyMeetupsRequest{}).Meetups; len(listed) > 0 && len(own) == 0 {
 		t.Errorf("the organiser still sees %v, who has no list in which to find that seat and give it back", listed)
 	}
@@ -217,7 +217,7 @@ func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
 	o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{})
 	o.rsvp(o.people[0], pb.Attendance_GOING)
 	o.ban(o.people[1])
-	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CALLED_OFF) != 1 {
+	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CANCELLED) != 1 {
 		t.Errorf("they find %v", o.notices(o.people[0]))
 	}
 }
@@ -276,7 +276,7 @@ func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
 	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 121)}
 	o.SetLimits(minimumLimits)
-	do[*pb.SetPrivacyResponse](o.server, o.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](o.server, o.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	o.seq = o.create(o.people[0], &pb.CreateMeetupRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
 	for _, p := range o.people[1:] {
 		o.follow(p, o.people[0].User)
@@ -290,11 +290,11 @@ func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
 func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
 	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 1)}
-	daily := &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}
-	o.create(o.people[0], &pb.CreateMeetupRequest{Title: "Soon", Repetition: daily})
+	daily := &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 53}
+	o.create(o.people[0], &pb.CreateMeetupRequest{Title: "Soon", Recurrence: daily})
 	for _, name := range strings.Fields("Hikers Bakers Singers Readers Runners Divers Climbers Dancers Gardeners") {
 		o.createTribeWithPost(name)
-		o.create(o.people[0], &pb.CreateMeetupRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Repetition: daily})
+		o.create(o.people[0], &pb.CreateMeetupRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Recurrence: daily})
 	}
 	calendar := o.CallInternal(o.people[0], "Calendars.Read", &pb.ReadCalendarRequest{}).Reply.(*pb.ReadCalendarResponse).Calendar
 	if n := strings.Count(calendar, "SUMMARY:Soon"); n != 53 {
@@ -331,7 +331,7 @@ func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
 
 func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 4}})
 	for date := range uint32(3) {
 		_, _ = o.attend(o.people[1], date+2, 0)
 	}

@@ -104,8 +104,8 @@ func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
 	}
 	o.rsvp(o.people[250], pb.Attendance_NOT_GOING)
 	do[*pb.RevokeResponse](o.server, o.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: o.tribe, Seq: o.seq})
-	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CALLED_OFF) != 249 || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
-		t.Errorf("%d were told, want 249; %d rows have the address", o.countNotified(pb.PostNotice_CALLED_OFF), o.CountRowsWith("canary"))
+	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CANCELLED) != 249 || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
+		t.Errorf("%d were told, want 249; %d rows have the address", o.countNotified(pb.PostNotice_CANCELLED), o.CountRowsWith("canary"))
 	}
 }
 
@@ -129,7 +129,7 @@ func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 // Somebody who has answered for as many dates as they can must still be able to leave, or be banned.
 func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 	t.Parallel()
-	long := &pb.CreateMeetupRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
+	long := &pb.CreateMeetupRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 53}}
 	o := newMeetupFixture(t, 3, long)
 	seqs, refused := []uint64{o.seq}, (*entity.Error)(nil)
 	for refused == nil {
@@ -168,10 +168,10 @@ func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 
 func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 5}})
 	for _, readers := range []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_MEMBERS} {
 		do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{
-			Title: readers.String(), Readers: &pb.Readers{Kind: readers}, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Interval: 2, Times: 2},
+			Title: readers.String(), Readers: &pb.Readers{Kind: readers}, Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Interval: 2, Times: 2},
 		}))
 	}
 	var got []string
@@ -193,11 +193,11 @@ func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
-	p.run("ann", "Meetups.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
-	if away := p.run("ann", "Meetups.People", "conversation_id: %d seq: %d state: TURNED_AWAY", tribe, seq).(*pb.MeetupPeopleResponse).People; len(away) != 1 {
+	p.run("ann", "Meetups.RemoveAttendee", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
+	if away := p.run("ann", "Meetups.Attendees", "conversation_id: %d seq: %d state: REMOVED_BY_ORGANISER", tribe, seq).(*pb.MeetupAttendeesResponse).People; len(away) != 1 {
 		t.Errorf("turned away are %v, want bob", away)
 	}
-	p.run("ann", "Meetups.TurnAway", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
+	p.run("ann", "Meetups.RemoveAttendee", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 }
 
@@ -205,10 +205,10 @@ func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{})
 	open, reserved, eve := o.people[1], o.people[2], o.people[3]
-	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
+	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
 	o.rsvp(open, pb.Attendance_GOING)
 	o.rsvp(reserved, pb.Attendance_GOING)
-	got := do[*pb.MeetupPeopleResponse](o.server, eve, "Meetups.People", &pb.MeetupPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
+	got := do[*pb.MeetupAttendeesResponse](o.server, eve, "Meetups.Attendees", &pb.MeetupAttendeesRequest{ConversationId: o.tribe, Seq: o.seq}).People
 	if len(got) != 1 || got[0].UserId != open.User {
 		t.Errorf("she sees %v, want only %s", got, open.User)
 	}
@@ -217,7 +217,7 @@ func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 // Anybody who has its address can ask for it many times at once, and not read the answers.
 func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 	t.Parallel()
-	long := &pb.CreateMeetupRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
+	long := &pb.CreateMeetupRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 53}}
 	o := newMeetupFixture(t, 1, long)
 	for range 9 {
 		do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(long))
@@ -232,7 +232,7 @@ func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
 	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	for range 10 {
-		do[*pb.CreateMeetupResponse](o.server, o.people[2], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
+		do[*pb.CreateMeetupResponse](o.server, o.people[2], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 53}}))
 	}
 	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
 		t.Error("it is missing, or there twice")
@@ -253,7 +253,7 @@ func TestMeetups_FewMembersCannotExhaustQuota(t *testing.T) {
 func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
-	o.SetLimits(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
+	o.SetLimits(map[string]any{"message_ttl": 720 * time.Hour, "file_ttl": 168 * time.Hour})
 	ann := o.people[0]
 	if _, refused := o.Try(ann, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
 		t.Error("a meetup is accepted that its post will not live to see")
@@ -271,7 +271,7 @@ func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
 		o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 		for range series {
-			do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
+			do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Description: description, Recurrence: &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 28}}))
 		}
 		o.WaitAndSettle(38 * 24 * time.Hour)
 		for i, tribe := range []uint64{0, o.tribe} {

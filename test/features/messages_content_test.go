@@ -73,7 +73,7 @@ func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 		"Timers.ChangeScheduled": func(c *pb.Content) proto.Message {
 			return &pb.ChangeScheduledRequest{ConversationId: team, Id: waiting.Id, Content: c}
 		},
-		"Rooms.Say": func(c *pb.Content) proto.Message { return &pb.SayRequest{ConversationId: room, Content: c} },
+		"Rooms.Send": func(c *pb.Content) proto.Message { return &pb.SendToRoomRequest{ConversationId: room, Content: c} },
 		"Dialogs.SetDraft": func(c *pb.Content) proto.Message {
 			if c.GetText() == nil {
 				return nil // A draft is a text.

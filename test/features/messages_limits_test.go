@@ -134,8 +134,8 @@ func TestMessages_ForwardsHaveQuotaAndAreRevokedInBulk(t *testing.T) {
 	if s.canForward(mal, group, s.Send(ann, group, "one too many")) {
 		t.Error("he forwards more than his ration")
 	}
-	page, err := s.Call(&entity.Call{Method: s.Registry.ByName("Messages.TakeBackPage"), To: entity.Conversation(ann.Tenant, group), Caller: ann,
-		Req: &pb.TakeBackPageRequest{From: seq, Through: seq + 1}})
+	page, err := s.Call(&entity.Call{Method: s.Registry.ByName("Messages.RevokeCopiesPage"), To: entity.Conversation(ann.Tenant, group), Caller: ann,
+		Req: &pb.RevokeCopiesPageRequest{From: seq, Through: seq + 1}})
 	if err != nil || len(page.Tells) != 10 {
 		t.Errorf("200 copies in one conversation take %d tells: %v", len(page.Tells), err)
 	}

@@ -55,7 +55,7 @@ func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
 	if len(g.cases(admin, g.tribe))+len(g.notices(admin)) > 0 {
 		t.Error("a moderator learns that the tribe was reported")
 	}
-	g.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	g.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(admin)
 	if g.WaitAndSettle(time.Minute); g.CountRowsWith(cover) > 0 || len(g.cases(moderator, g.tribe)) != 2 {
 		t.Errorf("%d rows have the cover of an erased person; want none, and both cases", g.CountRowsWith(cover))
@@ -115,7 +115,7 @@ func TestModeration_TribeCannotHideCaseFromOperator(t *testing.T) {
 		t.Errorf("after the end of the tribe the operator has %v, want the case with its copy", all)
 	}
 	if d.WaitAndSettle(23 * 24 * time.Hour); d.CountRowsWith("the caves are open")+d.CountRows("OperatorCase") > 0 {
-		t.Error("the case has outlived report_life")
+		t.Error("the case has outlived report_ttl")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestModeration_SevereAndEscalatedCasesComeFirst(t *testing.T) {
 		for cursor, more := "", true; more; more = cursor != "" {
 			page := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{Cursor: cursor, Limit: 1})
 			for _, c := range page.Cases {
-				all = append(all, fmt.Sprint(c.Kind, " ", c.Grave, " of ", page.All.Grave+page.All.Others))
+				all = append(all, fmt.Sprint(c.Kind, " ", c.Severe, " of ", page.All.Severe+page.All.Others))
 			}
 			cursor = page.Cursor
 		}
@@ -176,7 +176,7 @@ func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
 	if c := g.cases(g.people[0], g.tribe)[0]; c.Content.GetImage() == nil || !g.canFetchTribeFile(g.people[0], ref) {
 		t.Errorf("the case is %v, want one with a picture that can be fetched", c)
 	}
-	g.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	g.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(author)
 	if g.WaitAndSettle(time.Minute); g.cases(g.people[0], g.tribe)[0].Content != nil || g.CountRowsWith(ref) > 0 {
 		t.Error("the picture has outlived the erasure of its author")
@@ -310,7 +310,7 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 		d.sendReport(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "harmless")})
 	}
 	d.sendReport(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_CHILD_SAFETY})
-	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Grave != 1 {
+	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Severe != 1 {
 		t.Errorf("the operator has %v, want a grave case", all)
 	}
 	for range 9 {
@@ -334,7 +334,7 @@ func TestModeration_StrangerCannotWriteToMinorInReasons(t *testing.T) {
 	remove(eve, d.tribe, "write to me elsewhere")
 	remove(eve, d.thread, "tell nobody")
 	remove(moderator, d.tribe, "of the operator")
-	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
+	do[*pb.SendFriendResponse](s, kim, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "eve"})
 	do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
 	remove(eve, d.tribe, "of a friend")
 	if got, want := fmt.Sprint(s.removals(kim)), "[POST of a friend POST of the operator COMMENT POST]"; got != want {

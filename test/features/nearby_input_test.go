@@ -49,7 +49,7 @@ func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
 		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.WithNeighbours()[1+i%6].String()})
 		s.Wait(0)
 		s.WithView(me, func(v *entity.View) {
-			if row, _ := entity.OneRow[pb.Shown]().Get(v); row.Area != shown.String() {
+			if row, _ := entity.OneRow[pb.NearbyPosition]().Get(v); row.Area != shown.String() {
 				shown, _ = geo.Parse(row.Area)
 				changes++
 			}

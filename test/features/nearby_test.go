@@ -224,7 +224,7 @@ func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 	for i := range 70 {
 		shy := fmt.Sprint("shy", i)
 		s.showNearby(shy, []string{next, cellAt(louvre)}[i%2], 0)
-		do[*pb.SetPrivacyResponse](s, caller(1, shy), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+		do[*pb.SetPrivacyResponse](s, caller(1, shy), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 	}
 	if !slices.Equal(pages(ann), before) {
 		t.Error("people whom she may not see change her list")

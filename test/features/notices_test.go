@@ -214,10 +214,10 @@ func TestNotices_PushHasNoTextThatCannotBeRetracted(t *testing.T) {
 	p.want("while it is small", "Garden|Ann Lee: secret")
 	p.run("eve", "Groups.Join", "conversation_id: %d", p.group)
 	p.want("it has become large", blanked)
-	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", p.group)
+	p.run("bob", "Push.SetNotifyAll", "conversation_id: %d on: true", p.group)
 	p.say("ann", p.group, "another")
 	p.want("he wants everything", "Garden|Ann Lee: another")
-	p.run("bob", "Push.SetEverything", "conversation_id: %d", p.group)
+	p.run("bob", "Push.SetNotifyAll", "conversation_id: %d", p.group)
 	p.want("not any more", blanked)
 }
 

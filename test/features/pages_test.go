@@ -36,7 +36,7 @@ func TestPages_HiddenFollowsAreInNoList(t *testing.T) {
 	s := newServer(t)
 	ann, bob, star := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("star")
 	for _, c := range []entity.Caller{ann, star} {
-		for _, act := range []pb.Act{pb.Act_FOLLOW, pb.Act_SEE_FOLLOWS} {
+		for _, act := range []pb.PrivacyAction{pb.PrivacyAction_FOLLOW, pb.PrivacyAction_SEE_FOLLOWS} {
 			do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
 		}
 	}
@@ -47,7 +47,7 @@ func TestPages_HiddenFollowsAreInNoList(t *testing.T) {
 			len(do[*pb.ListFollowedResponse](s, c, "Pages.Followed", &pb.ListFollowedRequest{UserId: "star"}).UserIds)
 	}
 	before := listed(bob)
-	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_FOLLOWS, Audience: pb.Audience_NOBODY})
+	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEE_FOLLOWS, Audience: pb.Audience_NOBODY})
 	if got := []int{before, listed(bob), listed(ann), listed(star)}; !slices.Equal(got, []int{2, 0, 2, 2}) {
 		t.Errorf("bob before and after, ann and the star find her in %v lists", got)
 	}

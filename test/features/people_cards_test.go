@@ -95,8 +95,8 @@ func TestPeople_BioInheritsAvatarRule(t *testing.T) {
 	t.Parallel()
 	s := newObserverFixture(t)
 	for _, step := range []struct{ method, text, want string }{
-		{"Privacy.Except", `act: SEE_PROFILE user_ids: "friend" rule: REFUSED`, ""},
-		{"Privacy.Except", `act: SEE_BIO user_ids: "member" rule: REFUSED`, ""},
+		{"Privacy.SetException", `act: SEE_PROFILE user_ids: "friend" rule: REFUSED`, ""},
+		{"Privacy.SetException", `act: SEE_BIO user_ids: "member" rule: REFUSED`, ""},
 		{"Privacy.Set", `act: SEE_BIO audience: FRIENDS`, "sailor"},
 	} {
 		s.act(step.method, step.text)

@@ -61,7 +61,7 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 			s.Try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 		},
 		"she is erased": func(s *server, _ uint64) {
-			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+			s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 			s.DeleteAccount(me)
 		},
 	} {

@@ -208,12 +208,12 @@ func TestPosts_MinorReadsFollowerPostsOnlyFromFriends(t *testing.T) {
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	d := &tribeFixture{server: s, people: []entity.Caller{eve, kim}}
 	d.createTribeWithPost("Paddlers")
-	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	post := d.postFor(eve, pb.TextContent("just between us"), pb.Readers_FOLLOWERS)
 	if !s.follow(kim, "eve") || d.canRead(kim, post) {
 		t.Error("a minor cannot follow, or reads it")
 	}
-	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
+	do[*pb.SendFriendResponse](s, kim, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "eve"})
 	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.canRead(kim, post) {
 		t.Error("a friend does not read it")
 	}

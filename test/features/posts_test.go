@@ -67,7 +67,7 @@ func TestPosts_UserListsAreLimited(t *testing.T) {
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	for seq := uint64(1); seq <= 500; seq++ {
-		do[*pb.NoteBrowsedResponse](s, ann, "Browsing.Note", &pb.NoteBrowsedRequest{ConversationId: 7, Seq: seq})
+		do[*pb.RecordBrowsingResponse](s, ann, "Browsing.Record", &pb.RecordBrowsingRequest{ConversationId: 7, Seq: seq})
 		do[*pb.SetFavouriteResponse](s, ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 7, Seq: seq, On: true})
 	}
 	if all := do[*pb.ListBrowsedResponse](s, ann, "Browsing.List", &pb.ListBrowsedRequest{}).Records; len(all) != 300 || all[0].Seq != 500 {

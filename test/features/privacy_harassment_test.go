@@ -60,7 +60,7 @@ func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
 	s := newServer(t)
 	s.SetLimit("max_requests_per_day", 3)
 	eve, star, blocker := s.SignUp("eve"), s.SignUp("star"), s.SignUp("blocker")
-	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	s.Block(blocker, eve)
 	s.SignUp("ann")
 	s.SignUp("bob")
@@ -99,7 +99,7 @@ func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
 	group := s.createClosedGroup(bob, "ann", "helper")
 	s.Send(helper, group, "hello")
 	looks := func() bool {
-		return do[*pb.LookResponse](s, ann, "People.Look", &pb.LookRequest{UserId: "helper", ConversationId: group}).Person.MayInvite
+		return do[*pb.PreviewPersonResponse](s, ann, "People.Preview", &pb.PreviewPersonRequest{UserId: "helper", ConversationId: group}).Person.MayInvite
 	}
 	all := do[*pb.InviteAllResponse](s, helper, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.createClosedGroup(helper), Via: group})
 	if s.card(helper, ann, group).MayInvite || looks() || slices.Contains(all.UserIds, "ann") {
@@ -159,7 +159,7 @@ func TestPrivacy_ProtectionNeedsAcceptedRequest(t *testing.T) {
 	for _, rule := range []pb.Audience{pb.Audience_ACQUAINTED, pb.Audience_EVERYBODY} {
 		s := newServer(t)
 		ann, eve := s.SignUp("ann"), s.SignUp("eve")
-		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
+		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: rule})
 		chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
 		s.protect(eve, chat, true)
 		abuse := s.Send(eve, chat, "abuse")
@@ -195,7 +195,7 @@ func TestPrivacy_UsernameSearchCountsAsGuess(t *testing.T) {
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	do[*pb.ClaimNameResponse](s, ann, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "tulip_fan"})
-	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
+	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
 	s.saveContact(eve, ann)
 	for cursor, want := range map[string]int{"": 1, "0.0.0": 0} {
 		if found := do[*pb.SearchNamesResponse](s, eve, "Search.Names", &pb.SearchNamesRequest{Words: "tulip_fan", Cursor: cursor}); len(found.People) != want {

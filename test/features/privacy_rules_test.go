@@ -16,10 +16,10 @@ func TestPrivacy_ExceptionCanEndAfterLimitIsLowered(t *testing.T) {
 	s := newServer(t)
 	alice := s.SignUp("alice")
 	for i := range 5 {
-		do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
+		do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.SetPrivacyExceptionRequest_ALLOWED})
 	}
 	s.SetLimit("max_privacy_exceptions", 2)
-	do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"friend0"}})
+	do[*pb.SetPrivacyExceptionResponse](s, alice, "Privacy.SetException", &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_PRESENCE, UserIds: []string{"friend0"}})
 }
 
 func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {
@@ -42,21 +42,21 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	s.Policy(pol)
 	ann, first, other := s.SignUp("ann"), s.SignUp("p0"), s.SignUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
-	req := &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, Rule: pb.ExceptPrivacyRequest_REFUSED}
+	req := &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_BIO, Rule: pb.SetPrivacyExceptionRequest_REFUSED}
 	for i := range most {
 		if req.UserIds = append(req.UserIds, fmt.Sprint("p", i)); len(req.UserIds) == atOnce {
-			do[*pb.ExceptPrivacyResponse](s, ann, "Privacy.Except", req)
+			do[*pb.SetPrivacyExceptionResponse](s, ann, "Privacy.SetException", req)
 			req.UserIds = nil
 		}
 	}
 	req.UserIds = []string{"other"}
-	if _, refused := s.Try(ann, "Privacy.Except", req); refused == nil || refused.Code != entity.TooLarge {
+	if _, refused := s.Try(ann, "Privacy.SetException", req); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("one more: %v, want too_large", refused)
 	}
 	if excepted, usual := s.card(first, ann, 0).Bio, s.card(other, ann, 0).Bio; excepted != "" || usual == "" {
 		t.Errorf("the excepted person sees %q and another one %q, want that only the second sees the bio", excepted, usual)
 	}
-	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	if s.DeleteAccount(ann); s.CountRowsWith("p9999") != 0 {
 		t.Error("exceptions have outlived their owner")
 	}

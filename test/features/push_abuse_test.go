@@ -61,7 +61,7 @@ func TestPush_RemovalRequestsPushOncePerNight(t *testing.T) {
 		for j := range 2 {
 			seq := p.run("eve", "Albums.Create", `conversation_id: %d title: "%d %d"`, tribe, i, j).(*pb.CreateAlbumResponse).Seq
 			p.run("eve", "Albums.Add", `conversation_id: %d seq: %d items {image {media {ref: %q}}}`, tribe, seq, ref)
-			p.run("cat", "Albums.Plead", `conversation_id: %d seq: %d item_id: 1`, tribe, seq)
+			p.run("cat", "Albums.RequestRemoval", `conversation_id: %d seq: %d item_id: 1`, tribe, seq)
 		}
 	})
 	if all := p.run("bob", "Notices.List", "").(*pb.ActivityResponse).Notices; n != 1 || all[len(all)-1].Why != pb.PostNotice_MENTIONED {
@@ -176,7 +176,7 @@ func TestPush_ReadingNoticesResetsThrottle(t *testing.T) {
 func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	p.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	p.say("bob", p.direct, "hi")
 	channel := p.run("eve", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("ann", "Groups.Join", "conversation_id: %d", channel)
@@ -187,7 +187,7 @@ func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
 	p.deliverAll()
 	p.say("eve", channel, "I see you")
 	p.want("nobody is left whom he could block")
-	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", channel)
+	p.run("bob", "Push.SetNotifyAll", "conversation_id: %d on: true", channel)
 	p.say("eve", channel, "news")
 	p.want("he has asked for it", "News|news")
 }

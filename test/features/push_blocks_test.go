@@ -74,7 +74,7 @@ func TestPush_BlockDropsFailedMention(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
-	p.outcome = pb.SettlePushRequest_FAILED
+	p.outcome = pb.RecordPushResultRequest_FAILED
 	p.say("ann", thread, "@bob one")
 	p.deliver(p.dueDevices())
 	p.outcome = 0

@@ -42,7 +42,7 @@ func TestPush_RetriesForOneDay(t *testing.T) {
 	p.moveTime(time.Minute)
 	p.want("after a crash", "Ann Lee|hello")
 
-	p.outcome = pb.SettlePushRequest_FAILED
+	p.outcome = pb.RecordPushResultRequest_FAILED
 	p.say("ann", p.direct, "again")
 	p.want("the first attempt", "Ann Lee|again")
 	attempts := 0
@@ -66,7 +66,7 @@ func TestPush_RetriesForOneDay(t *testing.T) {
 func TestPush_FailedAttemptIsRetractedOnlyAfterDeletion(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.outcome = pb.SettlePushRequest_FAILED
+	p.outcome = pb.RecordPushResultRequest_FAILED
 	p.say("ann", p.direct, "hello")
 	p.want("the first attempt", "Ann Lee|hello")
 	p.run("bob", "Push.SetSettings", "settings {off: true}")
@@ -79,7 +79,7 @@ func TestPush_FailedAttemptIsRetractedAfterStricterPreview(t *testing.T) {
 	for before, want := range map[string][]string{"PREVIEW_UNSPECIFIED": {blanked}, "NOTHING": nil} {
 		p := newPushFixture(t)
 		p.run("bob", "Push.SetSettings", "settings {preview: %s}", before)
-		p.outcome = pb.SettlePushRequest_FAILED
+		p.outcome = pb.RecordPushResultRequest_FAILED
 		p.say("ann", p.direct, "secret")
 		p.deliverAll()
 		p.run("bob", "Push.SetSettings", "settings {off: true preview: NOTHING}")
@@ -137,15 +137,15 @@ func TestPush_NewTokenGetsPendingNotifications(t *testing.T) {
 
 func TestPush_DeviceResetEndsToken(t *testing.T) {
 	t.Parallel()
-	p := newPushFixture(t, "device_life", 30*24*time.Hour)
+	p := newPushFixture(t, "device_ttl", 30*24*time.Hour)
 	wantNone := func(who string) {
 		if got := p.run(who, "Push.Get", "").(*pb.GetPushResponse).Registered; got != 0 {
 			t.Errorf("the phone of %s has a token of %s", who, got)
 		}
 	}
-	p.run("zoe", "Logins.Enter", `first{id:1 credential{way:MAIL name:"+mail"}} create:true network:"home"`)
+	p.run("zoe", "Logins.SignInDevice", `first{id:1 credential{method:MAIL name:"+mail"}} create:true network:"home"`)
 	p.register("zoe", `provider: FCM token: "of-a-thief"`)
-	p.run("zoe", "Logins.Enter", `first{id:2 credential{way:MAIL name:"+mail"}} network:"home"`)
+	p.run("zoe", "Logins.SignInDevice", `first{id:2 credential{method:MAIL name:"+mail"}} network:"home"`)
 	wantNone("zoe")
 	for range 8 { // Bob's phone leaves the list.
 		p.run("bob/laptop", "Devices.Connect", "")
@@ -162,6 +162,6 @@ func TestPush_RefusedReplacementLeavesNoRevokedText(t *testing.T) {
 	p.want("before", "Ann Lee|insult")
 	p.revoke(p.direct, seq)
 	p.say("ann", p.direct, "next")
-	p.outcome = pb.SettlePushRequest_REFUSED
+	p.outcome = pb.RecordPushResultRequest_REFUSED
 	p.want("both are tried once", "Ann Lee|next", retracted)
 }

@@ -21,9 +21,9 @@ type pushFixture struct {
 	*server
 	direct, group uint64 // of ann and bob; cat is in the group, too
 
-	news    map[uint64]*pb.PushNews // by conversation
-	due     []uint64                // users
-	outcome pb.SettlePushRequest_Outcome
+	news    map[uint64]*pb.PushLogRange // by conversation
+	due     []uint64                    // users
+	outcome pb.RecordPushResultRequest_Outcome
 	slowed  uint32
 	rules   policy.Policy
 	rung    int             // notifications with a sound
@@ -31,7 +31,7 @@ type pushFixture struct {
 }
 
 func newPushFixture(t *testing.T, pol ...any) *pushFixture {
-	p := &pushFixture{server: newServer(t), news: map[uint64]*pb.PushNews{}, tags: map[string]bool{}}
+	p := &pushFixture{server: newServer(t), news: map[uint64]*pb.PushLogRange{}, tags: map[string]bool{}}
 	rules, _ := policy.Profile("dev")
 	rules.Push.FCM = true
 	for i := 0; i < len(pol); i += 2 {
@@ -111,7 +111,7 @@ func (p *pushFixture) onEvent(e *entity.Event) {
 		p.due = append(p.due, e.Ref.ID)
 		return
 	}
-	news := cmp.Or(p.news[e.Ref.ID], &pb.PushNews{})
+	news := cmp.Or(p.news[e.Ref.ID], &pb.PushLogRange{})
 	if p.news[e.Ref.ID] = news; e.Type.Class != pb.Class_HISTORY {
 		news.Deleted = true
 		return
@@ -134,7 +134,7 @@ func (p *pushFixture) dueDevices() (devices []string) {
 		for req := (&pb.PushReceiversRequest{ConversationId: id, News: news}); ; {
 			page := p.runAsServer("", req).(*pb.PushReceiversResponse)
 			for _, user := range page.UserIds {
-				owed := p.runAsServer(user, &pb.OwePushRequest{ConversationId: id, News: news}).(*pb.OwePushResponse)
+				owed := p.runAsServer(user, &pb.EnqueuePushRequest{ConversationId: id, News: news}).(*pb.EnqueuePushResponse)
 				add(user, owed.Due)
 				p.slowed += owed.Slowed
 			}
@@ -159,11 +159,11 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 		user, device, _ := strings.Cut(who, "/")
 		for more := true; more; {
 			c := p.runAsServer(user, &pb.ComposePushRequest{DeviceId: device}).(*pb.ComposePushResponse)
-			report := &pb.SettlePushRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
+			report := &pb.RecordPushResultRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
 			if n := c.Notification; n != nil {
 				text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
-				if report.Outcome = pb.SettlePushRequest_SHOWN; n.Type != "show" {
-					text, report.Outcome = strings.TrimSpace("back "+c.Phrase), pb.SettlePushRequest_TAKEN_BACK
+				if report.Outcome = pb.RecordPushResultRequest_SHOWN; n.Type != "show" {
+					text, report.Outcome = strings.TrimSpace("back "+c.Phrase), pb.RecordPushResultRequest_RETRACTED
 				}
 				if n.Silent {
 					text += " (silent)"
@@ -174,7 +174,7 @@ func (p *pushFixture) deliver(devices []string) (all []string) {
 				all = append(all, strings.TrimPrefix(who+" "+text, "bob/phone "))
 				report.Outcome = cmp.Or(p.outcome, report.Outcome)
 			}
-			more = p.runAsServer(user, report).(*pb.SettlePushResponse).More
+			more = p.runAsServer(user, report).(*pb.RecordPushResultResponse).More
 		}
 	}
 	slices.Sort(all)
@@ -332,7 +332,7 @@ func TestPush_LiveLocationIsRetractedUnlessCollapsed(t *testing.T) {
 	for id, short := range map[uint64]bool{p.direct: true, p.group: false} {
 		p.run("ann", "Live.Start", "conversation_id: %d seconds: 900", id)
 		devices := p.dueDevices()
-		if life := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).LifeSeconds; life > 900 || (life > 0) != short {
+		if life := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).TtlSeconds; life > 900 || (life > 0) != short {
 			t.Errorf("it lives for %d s, and should end with the location: %v", life, short)
 		}
 		p.deliver(devices)
@@ -385,7 +385,7 @@ func TestPush_LargeGroupDefaultsToMentions(t *testing.T) {
 	p.want("a mention", "Garden|Ann Lee: @bob look")
 	p.revoke(p.group, seq)
 	p.want("revoked", retracted)
-	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", p.group)
+	p.run("bob", "Push.SetNotifyAll", "conversation_id: %d on: true", p.group)
 	p.say("ann", p.group, "lilies")
 	p.want("asked", "Garden|Ann Lee: lilies")
 }
@@ -403,7 +403,7 @@ func TestPush_NotifiesEachMemberOnce(t *testing.T) {
 	if got := p.deliver(p.dueDevices()); len(got) != more+1 || len(slices.Compact(got)) != more+1 {
 		t.Errorf("%d were notified, want %d", len(got), more+1)
 	}
-	p.news[p.group] = &pb.PushNews{After: seq - 1, Through: seq}
+	p.news[p.group] = &pb.PushLogRange{After: seq - 1, Through: seq}
 	p.want("the same event again, after a crash")
 }
 
@@ -574,7 +574,7 @@ func TestPush_StricterPreviewRetractsInFlightButNotRead(t *testing.T) {
 		p.dueDevices()
 		c := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse)
 		p.run("bob", method, request, p.direct)
-		p.runAsServer("bob", &pb.SettlePushRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.SettlePushRequest_SHOWN})
+		p.runAsServer("bob", &pb.RecordPushResultRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.RecordPushResultRequest_SHOWN})
 		p.wantSent("on its way at "+method, []string{"bob/phone"}, blanked)
 
 		p = newPushFixture(t)

@@ -29,7 +29,7 @@ func TestReactions_LeaveRoomForLikes(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	d.SetLimit("max_reactions_by_message", 2)
-	do[*pb.SetPrivacyResponse](d.server, d.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
+	do[*pb.SetPrivacyResponse](d.server, d.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	var page uint64
 	for _, p := range d.people[1:] {
 		page = do[*pb.FollowResponse](d.server, p, "Pages.Follow", &pb.FollowRequest{UserId: d.people[0].User}).ConversationId

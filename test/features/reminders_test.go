@@ -76,7 +76,7 @@ func TestReminders_AreLimitedAndFitPage(t *testing.T) {
 func TestReminders_CommentReminderCannotOutlastPost(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.SetLimit("message_life", 720*time.Hour)
+	p.SetLimit("message_ttl", 720*time.Hour)
 	_, _, thread := p.createMutedThread()
 	p.WaitAndSettle(20 * 24 * time.Hour)
 	comment := p.say("bob", thread, "nice")

@@ -35,7 +35,7 @@ func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
 	reg := newServer(t).Registry
 	pol, _ := policy.Profile("dev")
 	before := reg.RetentionHash(&pol)
-	if policy.KeyOf("account_idle_kept").Set(&pol, 1000*time.Hour); reg.RetentionHash(&pol) == before {
+	if policy.KeyOf("idle_account_ttl").Set(&pol, 1000*time.Hour); reg.RetentionHash(&pol) == before {
 		t.Error("people who never connect again would keep their accounts")
 	}
 }
@@ -43,7 +43,7 @@ func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
 func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 1)
-	d.SetLimit("file_life", 168*time.Hour)
+	d.SetLimit("file_ttl", 168*time.Hour)
 	ann, image := d.people[0], d.uploadImage(d.people[0])
 	d.postFor(ann, image, pb.Readers_KIND_UNSPECIFIED)
 	for i, cover := range []string{image.GetImage().Media.Ref, ""} {

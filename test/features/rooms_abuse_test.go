@@ -20,7 +20,7 @@ func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {
 	if s.seating(bob, room) == nil {
 		t.Error("he may not enter after the block has ended")
 	}
-	s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED)
+	s.setStanding(ann, room, "bob", pb.RoomStatus_BANNED)
 	if _, banned := s.Try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); banned.Msg != blocked.Msg {
 		t.Errorf("a block says %q, want the same as a ban: %q", blocked.Msg, banned.Msg)
 	}
@@ -31,11 +31,11 @@ func TestRooms_AdminHearsAllButObeysOwnersBlock(t *testing.T) {
 	s := newServer(t)
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	room := s.createRoom(ann, "bob", "eve")
-	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+	s.appoint(ann, room, bob, pb.RoomStatus_ADMIN)
 	if s.Block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
 		t.Error("an admin does not hear somebody whom they must moderate")
 	}
-	if s.Block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStanding_BANNED) == nil {
+	if s.Block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStatus_BANNED) == nil {
 		t.Error("an admin whom the owner has blocked enters the room, or runs it")
 	}
 }
@@ -45,7 +45,7 @@ func TestRooms_MinorAdminEntersOnlyRoomOfCloseOwner(t *testing.T) {
 	s := newServer(t)
 	eve, mia := s.SignUp("eve"), s.SignUp("mia")
 	room := s.createRoom(eve, "mia")
-	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
+	s.appoint(eve, room, mia, pb.RoomStatus_ADMIN)
 	if s.correctToMinor(mia); s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
@@ -63,8 +63,8 @@ func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
 	s := newServer(t)
 	eve, mia := s.SignUp("eve"), s.SignUp("mia")
 	room := s.createRoom(eve, "mia")
-	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
-	s.appoint(eve, room, mia, pb.RoomStanding_OWNER)
+	s.appoint(eve, room, mia, pb.RoomStatus_ADMIN)
+	s.appoint(eve, room, mia, pb.RoomStatus_OWNER)
 	if s.correctToMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
 		t.Error("a stranger may enter the room of a minor, or the minor may not")
 	}
@@ -82,7 +82,7 @@ func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	room := s.createRoom(ann, "mia", "eve")
 	s.Block(mia, eve)
-	if s.appoint(ann, room, mia, pb.RoomStanding_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
+	if s.appoint(ann, room, mia, pb.RoomStatus_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
 		t.Errorf("the seat is %v, want one that leaves eve out", s.seating(mia, room))
 	}
 }
@@ -93,17 +93,17 @@ func TestRooms_RoleNeedsAcceptance(t *testing.T) {
 	eve, ann, ex := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("ex")
 	room := s.createRoom(eve, "ann", "ex")
 	s.Block(ann, ex)
-	s.setStanding(eve, room, "ann", pb.RoomStanding_ADMIN)
+	s.setStanding(eve, room, "ann", pb.RoomStatus_ADMIN)
 	if len(s.ownRooms(ann)) > 0 || len(s.seating(ann, room).Blocked) == 0 {
 		t.Fatal("she has the room in her list, or hears whom she has blocked, before she has answered")
 	}
-	s.setStanding(eve, room, "ann", pb.RoomStanding_KIND_UNSPECIFIED)
+	s.setStanding(eve, room, "ann", pb.RoomStatus_KIND_UNSPECIFIED)
 	if s.acceptRole(ann, room) == nil {
 		t.Error("she accepts an offer that was taken back")
 	}
-	s.appoint(eve, room, ann, pb.RoomStanding_ADMIN)
-	s.setStanding(eve, room, "ex", pb.RoomStanding_ADMIN)
-	s.appoint(eve, room, ann, pb.RoomStanding_OWNER)
+	s.appoint(eve, room, ann, pb.RoomStatus_ADMIN)
+	s.setStanding(eve, room, "ex", pb.RoomStatus_ADMIN)
+	s.appoint(eve, room, ann, pb.RoomStatus_OWNER)
 	if s.acceptRole(ex, room) == nil {
 		t.Error("the offer of a former owner still holds")
 	}
@@ -115,13 +115,13 @@ func TestRooms_BlockBetweenOwnerAndAdminEndsRole(t *testing.T) {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
 		room := s.createRoom(ann, "bob")
-		s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
+		s.appoint(ann, room, bob, pb.RoomStatus_ADMIN)
 		if byOwner {
 			s.Block(ann, bob)
 		} else {
 			s.Block(bob, ann)
 		}
-		all := do[*pb.RoomStandingsResponse](s, ann, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People
+		all := do[*pb.RoomStatusesResponse](s, ann, "Rooms.Statuses", &pb.RoomStatusesRequest{ConversationId: room}).People
 		if len(all) != 1 || len(s.ownRooms(bob)) > 0 {
 			t.Errorf("by the owner: %v; the standings are %v, and he runs %v", byOwner, all, s.ownRooms(bob))
 		}
@@ -134,11 +134,11 @@ func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
 		s := newServer(t)
 		first, ann, eve := s.SignUp("olivia"), s.SignUp("ann"), s.SignUp("eve")
 		room := s.createRoom(first, "ann", "eve")
-		s.appoint(first, room, ann, pb.RoomStanding_ADMIN)
-		s.appoint(first, room, eve, pb.RoomStanding_ADMIN)
+		s.appoint(first, room, ann, pb.RoomStatus_ADMIN)
+		s.appoint(first, room, eve, pb.RoomStatus_ADMIN)
 		s.Block(ann, eve)
-		s.appoint(first, room, caller(1, heir), pb.RoomStanding_OWNER)
-		if all := do[*pb.RoomStandingsResponse](s, first, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+		s.appoint(first, room, caller(1, heir), pb.RoomStatus_OWNER)
+		if all := do[*pb.RoomStatusesResponse](s, first, "Rooms.Statuses", &pb.RoomStatusesRequest{ConversationId: room}).People; len(all) != 2 {
 			t.Errorf("%s is the owner, and the standings are %v", heir, all)
 		}
 	}
@@ -151,10 +151,10 @@ func TestRooms_MinorCannotAdministerStrangersRoom(t *testing.T) {
 	s.correctToMinor(mia)
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
 	room := s.createRoom(ann, "mia", "eve")
-	s.appoint(ann, room, mia, pb.RoomStanding_ADMIN)
-	s.appoint(ann, room, eve, pb.RoomStanding_ADMIN)
-	s.appoint(ann, room, eve, pb.RoomStanding_OWNER)
-	if all := do[*pb.RoomStandingsResponse](s, eve, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
+	s.appoint(ann, room, mia, pb.RoomStatus_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStatus_ADMIN)
+	s.appoint(ann, room, eve, pb.RoomStatus_OWNER)
+	if all := do[*pb.RoomStatusesResponse](s, eve, "Rooms.Statuses", &pb.RoomStatusesRequest{ConversationId: room}).People; len(all) != 2 {
 		t.Errorf("the standings are %v; the minor would inherit the words of a stranger", all)
 	}
 }

@@ -22,24 +22,24 @@ func (s *server) createRoom(owner entity.Caller, others ...string) uint64 {
 	return do[*pb.CreateRoomResponse](s, owner, "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"}).ConversationId
 }
 
-func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.RoomStanding_Kind) *entity.Error {
+func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.RoomStatus_Kind) *entity.Error {
 	s.T.Helper()
-	_, refused := s.Try(c, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: user, Kind: kind})
+	_, refused := s.Try(c, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: user, Kind: kind})
 	return refused
 }
 
 // acceptRole accepts to be an admin.
 func (s *server) acceptRole(c entity.Caller, room uint64) *entity.Error {
 	s.T.Helper()
-	_, refused := s.Try(c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
+	_, refused := s.Try(c, "Rooms.AnswerOffer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStatus_ADMIN})
 	return refused
 }
 
 // appoint offers somebody a role, which they accept.
-func (s *server) appoint(owner entity.Caller, room uint64, c entity.Caller, role pb.RoomStanding_Kind) {
+func (s *server) appoint(owner entity.Caller, room uint64, c entity.Caller, role pb.RoomStatus_Kind) {
 	s.T.Helper()
-	do[*pb.SetRoomStandingResponse](s, owner, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: c.User, Kind: role})
-	do[*pb.AnswerRoomOfferResponse](s, c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: role})
+	do[*pb.SetRoomStatusResponse](s, owner, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: c.User, Kind: role})
+	do[*pb.AnswerRoomOfferResponse](s, c, "Rooms.AnswerOffer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: role})
 }
 
 func (s *server) ownRooms(c entity.Caller) []*pb.GetRoomResponse {
@@ -67,7 +67,7 @@ func TestRooms_SpeakingWritesNothing(t *testing.T) {
 	ann := s.SignUp("ann")
 	room, bursts := s.createRoom(ann, "bob"), ""
 	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
-		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hello"), Priority: pb.SayRequest_Priority(i)})
+		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Send"), c, &pb.SendToRoomRequest{ConversationId: room, Content: pb.TextContent("hello"), Priority: pb.SendToRoomRequest_Priority(i)})
 		out, err := s.Call(call)
 		if err != nil || len(out.Signals) != 1 || len(out.Writes)+len(out.Tells)+len(out.Events) > 0 {
 			t.Fatalf("the outcome has %d signals and %d writes (%v, %v); want one signal and nothing else", len(out.Signals), len(out.Writes), out.Err, err)
@@ -101,7 +101,7 @@ func TestRooms_KeepStrangersFromMinors(t *testing.T) {
 		t.Errorf("a server key sees %s for a stranger, want what she sees", got)
 	}
 	hers := s.createRoom(eve, "mia")
-	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStanding_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStanding_ADMIN); hidden == nil || hidden.Msg != absent.Msg {
+	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStatus_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStatus_ADMIN); hidden == nil || hidden.Msg != absent.Msg {
 		t.Errorf("a stranger makes a minor an admin: %v, want %v", hidden, absent)
 	}
 }
@@ -115,7 +115,7 @@ func TestRooms_TrackBlockedSpeakers(t *testing.T) {
 	if got := s.seating(bob, room); !slices.Equal(got.Blocked, []uint64{ann.Number}) || got.Capacity != 10_000 || len(s.seating(ann, room).Blocked) > 0 {
 		t.Errorf("the seating of bob = %v, want 10,000 seats, and that only he does not hear the other", got)
 	}
-	if s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED) != nil || s.seating(bob, room) != nil {
+	if s.setStanding(ann, room, "bob", pb.RoomStatus_BANNED) != nil || s.seating(bob, room) != nil {
 		t.Error("who is banned may enter")
 	}
 }
@@ -123,19 +123,19 @@ func TestRooms_TrackBlockedSpeakers(t *testing.T) {
 func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
+	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	owner, first, second, banned := s.SignUp("olivia"), s.SignUp("fiona"), s.SignUp("simon"), s.SignUp("boris")
 	room := s.createRoom(owner, "fiona", "simon")
 	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
-	s.appoint(owner, room, first, pb.RoomStanding_ADMIN)
-	s.appoint(owner, room, second, pb.RoomStanding_ADMIN)
-	s.setStanding(owner, room, "boris", pb.RoomStanding_BANNED)
+	s.appoint(owner, room, first, pb.RoomStatus_ADMIN)
+	s.appoint(owner, room, second, pb.RoomStatus_ADMIN)
+	s.setStanding(owner, room, "boris", pb.RoomStatus_BANNED)
 	for _, c := range []entity.Caller{banned, owner, second} {
 		if s.DeleteAccount(c); s.CountRowsWith(c.User) > 0 {
 			t.Errorf("%d rows name %s, who was erased", s.CountRowsWith(c.User), c.User)
 		}
 	}
-	if own := s.ownRooms(first); len(own) != 1 || own[0].Standing != pb.RoomStanding_OWNER {
+	if own := s.ownRooms(first); len(own) != 1 || own[0].Status != pb.RoomStatus_OWNER {
 		t.Errorf("the rooms of the first admin = %v, want one as its owner", own)
 	}
 	if s.DeleteAccount(first); s.CountRowsWith("lobby")+s.CountRowsWith("oolong")+s.CountRowsWith("fiona") > 0 {
@@ -155,7 +155,7 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 		return n
 	}
 	admins := until(func(i int) *entity.Error {
-		return s.setStanding(key, room, fmt.Sprint("admin", i), pb.RoomStanding_ADMIN)
+		return s.setStanding(key, room, fmt.Sprint("admin", i), pb.RoomStatus_ADMIN)
 	})
 	attributes := until(func(i int) *entity.Error {
 		_, refused := s.Try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: fmt.Sprint(i), Value: strings.Repeat("\x01", 4096)})
@@ -172,7 +172,7 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 		t.Errorf("%d admins, and %d attributes of which %d are listed; want 99, 100 and 100", admins, attributes, listed)
 	}
 	s.SignUp("mallory")
-	do[*pb.SetRoomStandingResponse](s, ann, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStanding_MUTED, Seconds: 60})
+	do[*pb.SetRoomStatusResponse](s, ann, "Rooms.SetStatus", &pb.SetRoomStatusRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStatus_MUTED, Seconds: 60})
 	named := s.CountRowsWith("mallory")
 	if s.Wait(2 * time.Hour); s.CountRowsWith("mallory") != named-1 {
 		t.Error("the row of a mute stays when it is over")
@@ -183,7 +183,7 @@ func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
-	if s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStanding_BANNED); s.CountRowsWith("ghost") > 0 {
+	if s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStatus_BANNED); s.CountRowsWith("ghost") > 0 {
 		t.Errorf("%d rows name somebody who does not exist", s.CountRowsWith("ghost"))
 	}
 }
@@ -193,9 +193,9 @@ func TestRooms_AdminCannotEndOwnersOffer(t *testing.T) {
 	s := newServer(t)
 	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
 	room := s.createRoom(ann, "bob", "cat")
-	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
-	s.setStanding(ann, room, "cat", pb.RoomStanding_ADMIN)
-	s.setStanding(bob, room, "cat", pb.RoomStanding_KIND_UNSPECIFIED)
+	s.appoint(ann, room, bob, pb.RoomStatus_ADMIN)
+	s.setStanding(ann, room, "cat", pb.RoomStatus_ADMIN)
+	s.setStanding(bob, room, "cat", pb.RoomStatus_KIND_UNSPECIFIED)
 	if refused := s.acceptRole(cat, room); refused != nil {
 		t.Error(refused)
 	}
@@ -207,7 +207,7 @@ func TestRooms_BlockedUserIsMutedBeforeRemoval(t *testing.T) {
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	room := s.createRoom(ann, "bob")
 	s.Block(ann, bob)
-	if _, refused := s.Try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hello")}); refused == nil {
+	if _, refused := s.Try(bob, "Rooms.Send", &pb.SendToRoomRequest{ConversationId: room, Content: pb.TextContent("hello")}); refused == nil {
 		t.Error("he speaks")
 	}
 }
@@ -218,9 +218,9 @@ func TestRooms_BlockLooksLikeBan(t *testing.T) {
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	room := s.createRoom(ann)
 	s.Block(ann, bob)
-	s.setStanding(ann, room, "eve", pb.RoomStanding_BANNED)
+	s.setStanding(ann, room, "eve", pb.RoomStatus_BANNED)
 	for method, req := range map[string]proto.Message{
-		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
+		"Rooms.Send": &pb.SendToRoomRequest{ConversationId: room, Content: pb.TextContent("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
 		"Rooms.Change": &pb.ChangeRoomRequest{ConversationId: room}, "Rooms.Dissolve": &pb.DissolveRoomRequest{ConversationId: room},
 	} {
 		_, blocked := s.Try(bob, method, req)

@@ -63,8 +63,8 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 		t.Error("she has moved one more to the day that is full")
 	}
 	do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, Now: true})
-	if s.WaitAndSettle(7 * 24 * time.Hour); s.CountRows("BookedDay")+s.CountRows("ScheduledTurn") != 0 {
-		t.Errorf("%d days and %d turns are left", s.CountRows("BookedDay"), s.CountRows("ScheduledTurn"))
+	if s.WaitAndSettle(7 * 24 * time.Hour); s.CountRows("ScheduleQuota")+s.CountRows("ScheduledOrder") != 0 {
+		t.Errorf("%d days and %d turns are left", s.CountRows("ScheduleQuota"), s.CountRows("ScheduledOrder"))
 	}
 }
 
@@ -94,7 +94,7 @@ func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
 func TestTimers_CannotPostponeBeyondFileTTL(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.SetLimit("file_life", 168*time.Hour)
+	s.SetLimit("file_ttl", 168*time.Hour)
 	ann := s.SignUp("ann")
 	group, inThreeDays := s.CreateGroup(ann), func() int64 { return s.Now().Add(72 * time.Hour).UnixMilli() }
 	id := do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: s.uploadImage(ann), At: inThreeDays()}).Id

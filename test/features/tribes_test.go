@@ -101,7 +101,7 @@ func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
 	}
 	synced := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{Token: token})
 	text, err := wire.AppendJSON(nil, synced)
-	if err != nil || strings.Contains(string(text), "canary") || strings.Count(string(text), "Veiled") != 20*len(tribes) {
+	if err != nil || strings.Contains(string(text), "canary") || strings.Count(string(text), "Stub") != 20*len(tribes) {
 		t.Errorf("the sync is %s (%v), want a veil for each post", text, err)
 	}
 }

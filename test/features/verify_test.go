@@ -122,13 +122,13 @@ func TestVerify_ReportsInconsistentRows(t *testing.T) {
 		}, "the number 9 is no member's"},
 		{"present and not", func(r verifyFixture) { r.drop(presentTable, user("bob")) }, "member 2 is present in one table and not, or otherwise, in another"},
 		{"present and otherwise", func(r verifyFixture) {
-			changeRow(r, presentTable, user("bob"), func(p *pb.Present) { p.From += 7 })
+			changeRow(r, presentTable, user("bob"), func(p *pb.CurrentMember) { p.From += 7 })
 		}, "member 2 is present in one table and not, or otherwise, in another"},
 		{"gone and present", func(r verifyFixture) {
-			r.put(r.team, presentTable, user("carol"), &pb.Present{From: 1})
+			r.put(r.team, presentTable, user("carol"), &pb.CurrentMember{From: 1})
 		}, "member 3 is present in one table and not, or otherwise, in another"},
 		{"present and never a member", func(r verifyFixture) {
-			r.put(r.team, presentTable, user("eve"), &pb.Present{From: 1})
+			r.put(r.team, presentTable, user("eve"), &pb.CurrentMember{From: 1})
 		}, "is present and was never a member"},
 		{"reading on after leaving", func(r verifyFixture) {
 			changeRow(r, memberTable, user("carol"), func(m *pb.Member) { m.Readable[len(m.Readable)-1].Through = 0 })
@@ -146,7 +146,7 @@ func TestVerify_ReportsInconsistentRows(t *testing.T) {
 			r.rows.Commit([]entity.Write{{Key: rowKey(r.team, hiddenCountTable, nil), End: rowKey(r.team, hiddenCountTable+1, nil)}})
 		}, "was deleted by 1 members for themselves, and nobody counted"},
 		{"a deletion of what is not there", func(r verifyFixture) {
-			r.put(r.team, hiddenTable, entity.Key{}.U32(2).U64(99), &pb.Hidden{})
+			r.put(r.team, hiddenTable, entity.Key{}.U32(2).U64(99), &pb.HiddenMessage{})
 		}, "member 2 has deleted the message 99, and one of them does not exist"},
 		{"reading from later than anybody", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.LatestFrom = 0 })

@@ -44,8 +44,8 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	for _, followed := range []bool{true, false} {
 		s, ann := newServer(t), caller(1, "annabel")
-		s.Outside("Accounts.Record", &pb.RecordErasureResponse{Followed: followed})
-		s.SetLimit("account_idle_kept", month)
+		s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{Followed: followed})
+		s.SetLimit("idle_account_ttl", month)
 		s.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 		for _, want := range []string{"account.idle annabel", "account.erased annabel"} {
 			s.moveTime(month * 6 / 10)
@@ -72,7 +72,7 @@ func TestWebhooks_PostHasLocationAndAudience(t *testing.T) {
 	want := func(when string, in, seq uint64, setting string) {
 		t.Helper()
 		got := p.webhookPayload(in, seq).GetSetting()
-		if said := fmt.Sprint(got.GetType(), got.GetUnder() == tribe, got.GetPost(), got.GetReaders()); said != setting {
+		if said := fmt.Sprint(got.GetType(), got.GetParentId() == tribe, got.GetPost(), got.GetReaders()); said != setting {
 			t.Errorf("%s: the webhook learns %s, want %s", when, said, setting)
 		}
 	}

@@ -108,7 +108,7 @@ func (w *aiFixture) awaitEnding(ending string) {
 	w.t.Helper()
 	w.await("the end of the request at the model", func() bool { return w.model.Open() == 0 })
 	w.await("the ending "+ending, func() bool {
-		return strings.Contains(w.callOK("ann", "Assistants.Uses", `{"limit":1}`).Text, `"ending":"`+ending+`"`)
+		return strings.Contains(w.callOK("ann", "Assistants.Usage", `{"limit":1}`).Text, `"ending":"`+ending+`"`)
 	})
 }
 
@@ -160,7 +160,7 @@ func TestARequestThatTheAIAPIRefusesCostsNothingAndNothingLeaves(t *testing.T) {
 	w.Post(t, "chat/completions", chatBody("a")).Want(t, 401, "authentication_error")
 	w.Post(t, "chat/completions", chatBody("a"), w.authHeader("bob")...).Want(t, 403, "consent_required")
 	w.Post(t, "moderations", `{"input":"a"}`, w.authHeader("bob")...).Want(t, 403, "consent_required")
-	if uses := w.callOK("ann", "Assistants.Uses", `{}`).Text; uses != "{}" || len(w.model.Requests()) > 0 {
+	if uses := w.callOK("ann", "Assistants.Usage", `{}`).Text; uses != "{}" || len(w.model.Requests()) > 0 {
 		t.Errorf("the record is %s, and the model has got %s; want nothing", uses, w.modelInput())
 	}
 }
@@ -169,13 +169,13 @@ func TestTheAIAPICountsAndRecordsQuestions(t *testing.T) {
 	w := newAIFixture(t, fake.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
 	w.callOK("ann", "Assistants.Grant", `{"assistant":"assistant~sage","scope":"TAGS","seconds":60}`)
 	w.chat("count to 9", `"max_tokens":999`).Want(t, 200, `1 2 3 4"`)
-	uses := w.callOK("ann", "Assistants.Uses", `{}`).Want(t, 200, `"by_api":true,"fields":["QUESTION"],"digest":"`).Want(t, 200, `"ending":"TOO_LARGE","prompt_tokens":5,"answer_tokens":5`)
+	uses := w.callOK("ann", "Assistants.Usage", `{}`).Want(t, 200, `"by_api":true,"fields":["QUESTION"],"digest":"`).Want(t, 200, `"ending":"TOO_LARGE","prompt_tokens":5,"answer_tokens":5`)
 	if strings.Contains(uses.Text, "count") || !strings.Contains(w.modelInput(), `[{"role":"system","content":"Be kind."},{"role":"user","content":"count to 9"}]`) {
 		t.Errorf("the record is %s, and the model has got %s", uses.Text, w.modelInput())
 	}
 	w.callOK("ann", "Consents.Give", `{"purpose":"improve_assistants","version":1}`)
 	w.chat("repeat: kept", streamed).Want(t, 200, "data: [DONE]\n\n")
-	w.callOK("ann", "Assistants.Uses", `{}`).Want(t, 200, `"texts":{"question":"repeat: kept","answer":"kept"}`)
+	w.callOK("ann", "Assistants.Usage", `{}`).Want(t, 200, `"texts":{"question":"repeat: kept","answer":"kept"}`)
 	if refused := w.chat("a").Want(t, 429, "insufficient_quota"); refused.Header.Get("X-Should-Retry") != "false" {
 		t.Errorf("header = %v, want that SDKs do not try again", refused.Header)
 	}
@@ -341,7 +341,7 @@ func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
 		if strings.Contains(got.Text, "Buy") || strings.Contains(got.Text, "pills") || strings.Contains(got.Text, "word") != (n == 1) {
 			t.Errorf("response %d is %s", n, got.Text)
 		}
-		w.callOK("ann", "Assistants.Uses", `{"limit":1}`).Want(t, 200, `"ending":"BLOCKED","verdict":"spam"`)
+		w.callOK("ann", "Assistants.Usage", `{"limit":1}`).Want(t, 200, `"ending":"BLOCKED","verdict":"spam"`)
 	}
 }
 
@@ -373,14 +373,14 @@ func TestEscapesHideNoWordWithoutAResponseFormat(t *testing.T) {
 }
 
 func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
-	w := newAIFixture(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13",
+	w := newAIFixture(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")
 	w.Post(t, "chat/completions", chatBody("beer"), w.authHeader("kid")...).Want(t, 403, `"code":"restricted"`)
 	w.callOK("kid", "Ages.Declare", `{"birth_date":%q,"country":"US"}`, time.Now().AddDate(-17, 0, 0).Format(time.DateOnly))
 	w.callOK("kid", "Consents.Give", `{"purpose":"assistants","version":1}`)
 	w.Post(t, "chat/completions", chatBody("beer"), w.authHeader("kid")...).Want(t, 400, "content_filter")
 	w.chat("beer").Want(t, 200, "")
-	w.Post(t, "chat/completions", chatBody("tea"), w.authHeader("kid")...).Want(t, 200, `"fields":["QUESTION","MINORITY"]`)
+	w.Post(t, "chat/completions", chatBody("tea"), w.authHeader("kid")...).Want(t, 200, `"fields":["QUESTION","IS_MINOR"]`)
 	if got := w.model.Requests(); strings.Contains(got[0].String(), "minor") || !strings.Contains(got[1].String(), "minor") {
 		t.Errorf("the model has got %s, want rules for the minor only", got)
 	}

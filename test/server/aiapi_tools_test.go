@@ -89,7 +89,7 @@ func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
 	quoted, _ := json.Marshal(promptInjection)
 	w.wantToolResults("search_messages ferry", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":`+string(quoted)+`}`).
 		Want(t, 200, `"fields":["QUESTION","MESSAGES","NAMES"],"tools":["search_messages"],"sources":[{"conversation_id":`+tribe+`,"seq":`+seq+`}]`).Want(t, 200, `"left_out":1`)
-	w.callOK("ann", "Assistants.Uses", `{"limit":1}`).Want(t, 200, `"scopes":["CONVERSATION"],"fields":["QUESTION","MESSAGES","NAMES"],"sources":1`)
+	w.callOK("ann", "Assistants.Usage", `{"limit":1}`).Want(t, 200, `"scopes":["CONVERSATION"],"fields":["QUESTION","MESSAGES","NAMES"],"sources":1`)
 	w.chat("ferry", `"kith_tools":["search_messages"],"tool_choice":"required"`).Want(t, 200, "[1]")
 	w.wantToolResults("find_people", `{"dialog":1,"chat":"Harbour","person":"Bob","messages":1}`)
 	w.wantToolResults(`find_people {"name":"cat","fields":["phone_number","bio"],"user_id":"bob"}`, nothingFound)

@@ -78,7 +78,7 @@ func TestReviewedTextIsShownWhileTheModelPauses(t *testing.T) {
 	}))
 	a.SendText(t, "ann", a.chat, "Hello")
 	a.await(t, "all but the last 200 characters were shown", func() bool {
-		return strings.Contains(strings.ReplaceAll(a.callOK(t, "ann", "Assistants.Answering", `{"conversation_id":%s}`, a.chat), " ", ""), `"length":450`)
+		return strings.Contains(strings.ReplaceAll(a.callOK(t, "ann", "Assistants.OpenAnswers", `{"conversation_id":%s}`, a.chat), " ", ""), `"length":450`)
 	})
 }
 

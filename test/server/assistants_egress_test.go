@@ -102,8 +102,8 @@ func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
 	a.Close(t)
 	a.testServer = startServer(t, a.dir, append(a.settings, "assistants.ask.provider=Second Ltd")...)
 	a.ask(t, "Hello?") // That also begins the open one again.
-	if got := a.awaitAnswer(t, a.chat, open); given() != 1 || len(model.Requests()) != 1 || got.Label.Ending != "NOT_AGREED" {
-		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NOT_AGREED", given(), len(model.Requests()), got)
+	if got := a.awaitAnswer(t, a.chat, open); given() != 1 || len(model.Requests()) != 1 || got.Label.Ending != "NO_CONSENT" {
+		t.Errorf("%d consents hold, %d requests have left, and the open answer is %+v; want only that to translation, 1 and NO_CONSENT", given(), len(model.Requests()), got)
 	}
 	a.consent(t, "ann", "assistants")
 	wantContains(t, "the answer", a.ask(t, "repeat: fine").Text, "fine")
@@ -135,11 +135,11 @@ func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
 	a.awaitUses(t, 1)
 	left := strings.ReplaceAll(a.lastModelInput(), `\"`, `"`)
 	wantContains(t, "what has left", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
-	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "called_off") != 1 || !strings.Contains(after, "called_off") {
+	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "cancelled") != 1 || !strings.Contains(after, "cancelled") {
 		t.Errorf("the model has got %s, want the second meetup called off", left)
 	}
 	w.callOK("ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, talk, question+2).
-		Want(t, 200, fmt.Sprintf(`{"conversation_id":%s,"seq":%s,"under":%s,"post":%s}`, thread, comment, tribe, post)).Want(t, 200, `"left_out":1`)
+		Want(t, 200, fmt.Sprintf(`{"conversation_id":%s,"seq":%s,"parent_id":%s,"post":%s}`, thread, comment, tribe, post)).Want(t, 200, `"left_out":1`)
 	w.callOK("ann", "Messages.History", `{"conversation_id":%s,"around":%s,"limit":1}`, thread, comment).Want(t, 200, "north slipway")
 	w.wantToolResults("search_messages slipway", `{"source":1,"dialog":1,"chat":"Harbour","from":"Bob","text":"At the north slipway","is_comment":true}`)
 }

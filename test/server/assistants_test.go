@@ -136,7 +136,7 @@ func (a *assistantFixture) askUntilStreaming(t *testing.T, question string) uint
 	t.Helper()
 	seq := a.SendText(t, "ann", a.chat, question)
 	a.await(t, "the answer had text", func() bool {
-		return strings.Contains(a.callOK(t, "ann", "Assistants.Answering", `{"conversation_id":%s}`, a.chat), `"length"`)
+		return strings.Contains(a.callOK(t, "ann", "Assistants.OpenAnswers", `{"conversation_id":%s}`, a.chat), `"length"`)
 	})
 	return seq
 }
@@ -210,8 +210,8 @@ func TestAnAnswerEndsAtOnceWhenItIsStoppedOrAPermissionIsTakenBack(t *testing.T)
 		}
 		a.await(t, "the request to the model had ended", func() bool { return a.model.Open() == 0 })
 	}
-	if got := a.ask(t, "Hello?"); got.Label.Ending != "NOT_AGREED" || len(a.model.Requests()) != 3 {
-		t.Errorf("without the consent the answer is %+v after %d requests, want NOT_AGREED after 3", got, len(a.model.Requests()))
+	if got := a.ask(t, "Hello?"); got.Label.Ending != "NO_CONSENT" || len(a.model.Requests()) != 3 {
+		t.Errorf("without the consent the answer is %+v after %d requests, want NO_CONSENT after 3", got, len(a.model.Requests()))
 	}
 }
 
@@ -302,7 +302,7 @@ func TestAnAnswerSurvivesARestartAndIsCountedOnce(t *testing.T) {
 	if got := a.awaitAnswer(t, a.chat, question); got.Label.Ending != "COMPLETE" || strings.TrimSpace(got.Text) != "after" {
 		t.Errorf("answer = %+v, want the second attempt alone", got)
 	}
-	if uses := a.callOK(t, "ann", "Assistants.Uses", `{}`); strings.Count(uses, `"assistant"`) != 1 {
+	if uses := a.callOK(t, "ann", "Assistants.Usage", `{}`); strings.Count(uses, `"assistant"`) != 1 {
 		t.Errorf("uses = %s, want one", uses)
 	}
 }
@@ -317,7 +317,7 @@ func TestWhatTheReviewerBlocksNeitherLeavesNorStaysAndTextsAreKeptOnlyWithConsen
 		t.Errorf("endings = %v and the answer is %+v, want both blocked, without text", endings, blocked)
 	}
 	wantContains(t, "what has left", a.lastModelInput(), "Thank you", "!bomb", "!count to")
-	uses := func() string { return a.callOK(t, "ann", "Assistants.Uses", `{}`) }
+	uses := func() string { return a.callOK(t, "ann", "Assistants.Usage", `{}`) }
 	a.await(t, "the record was complete", func() bool { return strings.Count(uses(), `"ending"`) == 3 })
 	wantContains(t, "the record", uses(), "weapons", "Thank you", "!bomb")
 	a.callOK(t, "ann", "Consents.Withdraw", `{"purpose":"improve_assistants"}`)
@@ -342,7 +342,7 @@ func (a *assistantFixture) forward(t *testing.T, user string, from json.Number, 
 func (a *assistantFixture) awaitUses(t *testing.T, questions int) (uses string) {
 	t.Helper()
 	a.await(t, "the record was complete", func() bool {
-		uses = a.callOK(t, "ann", "Assistants.Uses", `{}`)
+		uses = a.callOK(t, "ann", "Assistants.Usage", `{}`)
 		return strings.Count(uses, `"ending"`) == questions
 	})
 	return uses
@@ -454,7 +454,7 @@ func TestOnePersonCannotHoldAllStreams(t *testing.T) {
 		a.SendText(t, "bob", talk, "stall")
 	}
 	a.await(t, "the questions were admitted", func() bool {
-		return strings.Count(a.callOK(t, "bob", "Assistants.Uses", `{}`), `"assistant"`) == 3 && model.Open() > 0
+		return strings.Count(a.callOK(t, "bob", "Assistants.Usage", `{}`), `"assistant"`) == 3 && model.Open() > 0
 	})
 	if got := a.ask(t, "Hello?"); got.Label.Ending != "COMPLETE" || len(model.Requests()) != 2 {
 		t.Errorf("answer = %+v after %d requests, want a complete one after 2", got, len(model.Requests()))

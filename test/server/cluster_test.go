@@ -93,7 +93,7 @@ func TestEveryNodeServesEverything(t *testing.T) {
 			ann := b.connect(t, "ann", "watch")
 			defer ann.Close()
 			asker.ask(t, "repeat: "+strings.Repeat("piece by piece ", 20))
-			nextEvent[pb.AnswerPiece](t, b, ann.signals)
+			nextEvent[pb.AnswerChunk](t, b, ann.signals)
 		},
 		"the console": func(t *testing.T) { c.openConsole(t).request("/admin/users", "{}") },
 	} {
@@ -132,10 +132,10 @@ func checkRoomAcrossNodes(t *testing.T, b, c *testServer) {
 		return b.clientFor(t, "ann").call("Rooms.Get", `{"conversation_id":%s}`, room).Field("people") == "2"
 	})
 	servertest.Eventually(t, "the leader knows that dan is there", func() bool {
-		_, err := dan.CallJSON(t.Context(), "Rooms.Say", []byte(`{"conversation_id":`+room+`,"content":{"text":{"text":"hello hall"}}}`))
+		_, err := dan.CallJSON(t.Context(), "Rooms.Send", []byte(`{"conversation_id":`+room+`,"content":{"text":{"text":"hello hall"}}}`))
 		return err == nil
 	})
-	if got := nextEvent[pb.RoomSaid](t, c, eve.signals).GetContent().GetText().GetText(); got != "hello hall" {
+	if got := nextEvent[pb.RoomMessage](t, c, eve.signals).GetContent().GetText().GetText(); got != "hello hall" {
 		t.Errorf("eve hears %q", got)
 	}
 }

@@ -182,7 +182,7 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 		got[one.Key] = fmt.Sprintf("%s>%s %v", one.Value, one.Next, one.Default != "")
 	}
 	for key, want := range map[string]string{
-		"max_connections": "200>300 true", "tenants.demo.webhook.secret": `"(not shown)"> true`, "tenants.new.profile": `>"bench" false`, "tenants.demo.policy.code_pause": `"0s"> false`,
+		"max_connections": "200>300 true", "tenants.demo.webhook.secret": `"(not shown)"> true`, "tenants.new.profile": `>"bench" false`, "tenants.demo.policy.code_resend_delay": `"0s"> false`,
 	} {
 		if got[key] != want {
 			t.Errorf("%s: %s, want %s", key, got[key], want)

@@ -176,7 +176,7 @@ func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
 	r.erase(t, "ann")
 	r.AwaitSettled()
 	servertest.Eventually(t, "the followers are done", func() bool {
-		return r.metric(t, "kith_host_follower_behind", "") == 0 && r.Host.Leading().PendingTells() == 0
+		return r.metric(t, "kith_host_consumer_lag", "") == 0 && r.Host.Leading().PendingTells() == 0
 	})
 	r.Close(t)
 	if got, err := s.download(t, "ann", ref); got != "letter" {

@@ -36,7 +36,7 @@ func (s *testServer) writeCanaries(t *testing.T) json.Number {
 	s.SendText(t, "bob", id, "hello ann")
 	s.MustCall(t, "ann", "Contacts.Save", `{"user_id":"bob","first_name":"canary-contact"}`, &ignored)
 	s.MustCall(t, "ann", "Dialogs.SetDraft", `{"conversation_id":`+id.String()+`,"text":"canary-draft"}`, &ignored)
-	s.MustCall(t, "ann", "Friends.Ask", `{"user_id":"bob","text":"canary-request"}`, &ignored)
+	s.MustCall(t, "ann", "Friends.SendRequest", `{"user_id":"bob","text":"canary-request"}`, &ignored)
 	s.MustCall(t, "ann", "Consents.Give", `{"purpose":"contacts","version":1}`, &ignored)
 	s.MustCall(t, "ann", "Contacts.Import", `{"contacts":[{"phone_number":"+4915112345678","first_name":"canary-contact"}]}`, &ignored)
 	return id

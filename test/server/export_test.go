@@ -96,7 +96,7 @@ func TestAnOperatorExportsAPerson(t *testing.T) {
 			t.Error("the copy has no messages")
 		}
 		must(t, os.Remove(path))
-		told, err := s.Call("ann", "Accounts.Exported", "{}")
+		told, err := s.Call("ann", "Accounts.GetExport", "{}")
 		if must(t, err); strings.Contains(told, "operator_at") == silent {
 			t.Errorf("silent: %v, and the devices get %s", silent, told)
 		}

@@ -104,9 +104,9 @@ func TestACheckKeepsNeededObjectsThatNoShelfHas(t *testing.T) {
 	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["without a shelf"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)
 	s.addOrphanObject(t, object, "on its way", 2*time.Hour)
-	request, err := (&pb.ShelveRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))}).MarshalVT()
+	request, err := (&pb.RetainBlobRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))}).MarshalVT()
 	must(t, err)
-	letter, err := (&pb.DeadLetter{Tell: &pb.Outbox{Method: "Files.Shelve", Request: request}}).MarshalVT()
+	letter, err := (&pb.DeadLetter{Tell: &pb.Outbox{Method: "Files.RetainBlob", Request: request}}).MarshalVT()
 	must(t, err)
 	commitTo(t, s.Dir, func(commit func(...entity.Write)) {
 		for i := range 16 {

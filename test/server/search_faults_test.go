@@ -63,7 +63,7 @@ func TestASearchThatMeetsDamageSaysThatItIsIncomplete(t *testing.T) {
 	}
 	s = startServer(t, s.Dir)
 	for _, word := range words {
-		if out, err := s.Call("bob", "Search.Messages", `{"sought":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) && !strings.Contains(out, "unindexed") {
+		if out, err := s.Call("bob", "Search.Messages", `{"filter":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) && !strings.Contains(out, "unindexed") {
 			t.Errorf("a search for %s returns %s, %v", word, out, err)
 		}
 	}

@@ -38,7 +38,7 @@ func (s *testServer) awaitIndexed(t *testing.T) {
 
 func (s *testServer) wantFound(t *testing.T, word string) {
 	t.Helper()
-	if out, err := s.Call("bob", "Search.Messages", `{"sought":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) {
+	if out, err := s.Call("bob", "Search.Messages", `{"filter":{"words":"`+word+`"}}`); err != nil || !strings.Contains(out, word) {
 		t.Errorf("a search for %s returns %s, %v", word, out, err)
 	}
 }

@@ -44,7 +44,7 @@ func TestABackEndManagesItsUsers(t *testing.T) {
 }
 
 func TestAKeyThatModeratesErasesNobody(t *testing.T) {
-	s := startServer(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.least_age=13")
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13")
 	with := func(scope string) []string {
 		return bearer(s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
 	}

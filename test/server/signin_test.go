@@ -33,7 +33,7 @@ func TestTheCookieIsHiddenAndUselessAlone(t *testing.T) {
 
 func TestNobodySignsInToATenantWithItsOwnAccounts(t *testing.T) {
 	s := startServer(t, t.TempDir())
-	s.Post(t, "SignIn.Ways", `{}`).Want(t, 200, "{}")
+	s.Post(t, "SignIn.Methods", `{}`).Want(t, 200, "{}")
 	s.Post(t, "SignIn.UseLink", `{`+installation+`}`).Want(t, 404, "accounts")
 }
 

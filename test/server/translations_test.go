@@ -307,7 +307,7 @@ func TestLibreTranslateGetsItsFormAndItsKey(t *testing.T) {
 			"POST /translate": `{"translatedText":"té & café","detectedLanguage":{"confidence":90,"language":"en"}}`,
 		}[r.Method+" "+r.URL.Path])(w, r)
 	})
-	b.bob.call("Translations.Offer", `{}`).Want(t, 200, `"languages":["es","zh-Hans"]`).Want(t, 200, `"local":true`)
+	b.bob.call("Translations.Capabilities", `{}`).Want(t, 200, `"languages":["es","zh-Hans"]`).Want(t, 200, `"local":true`)
 	b.translate(b.bob, b.send("tea & coffee"), "es").Want(t, 200, `café","from":"en"`)
 	want := url.Values{"q": {"tea & coffee"}, "source": {"auto"}, "target": {"es"}, "format": {"text"}, "api_key": {"s3cret"}}
 	if all := b.wantRequests(t, 2); !strings.HasSuffix(all, "\r\n"+want.Encode()) {
@@ -333,7 +333,7 @@ func TestApertiumFindsTheLanguageByTrying(t *testing.T) {
 			"eng|spa Собака большая": "Собака большая", "spa|eng Собака большая": "Собака большая",
 		}[r.FormValue("langpair")+" "+r.FormValue("q")])
 	})
-	b.bob.call("Translations.Offer", `{}`).Want(t, 200, `"languages":["en","es"]`)
+	b.bob.call("Translations.Capabilities", `{}`).Want(t, 200, `"languages":["en","es"]`)
 	spanish := b.send("El perro es grande")
 	b.translate(b.bob, spanish, "en").Want(t, 200, `{"text":"The dog is big","from":"es"}`)
 	b.translate(b.bob, spanish, "es").Want(t, 200, `{"from":"es"}`)

@@ -127,7 +127,7 @@ async function busyDay(world, ann) {
   const eve = await world.reader('Eve');
   const { conversation_id: request } = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.says(request, 'Is the kayak still for sale?');
-  await eve.call('Friends.Ask', { request_id: 'f', user_id: ann.id, text: 'We met on Sunday' });
+  await eve.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: 'We met on Sunday' });
   const cat = await world.reader('Cat');
   const closed = await world.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });

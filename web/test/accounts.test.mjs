@@ -367,7 +367,7 @@ function slowStorage() {
 
 withAccounts(
   'an account stays signed in with two tabs and lost replies',
-  ['policy.access_token_life=3s'],
+  ['policy.access_token_ttl=3s'],
   async ({ device }) => {
     const ann = await device({ serviceWorkers: 'block' });
     await ann.byCode();

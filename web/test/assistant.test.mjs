@@ -98,7 +98,7 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
   await ann.sees('Meet 07:30 at the Sha Ha slipway.');
 
-  await until('COMPLETE', async () => (await ann.call('Assistants.Uses')).uses[0].use.ending); // The record is completed apart from the answer.
+  await until('COMPLETE', async () => (await ann.call('Assistants.Usage')).uses[0].use.ending); // The record is completed apart from the answer.
   await page.evaluate(() => {
     location.hash = '#/settings/assistants';
   });

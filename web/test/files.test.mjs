@@ -491,7 +491,7 @@ story(
         location.hash = to;
       }, to);
 
-    await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+    await zed.call('Friends.SendRequest', { request_id: 'ask', user_id: bob.id });
     await goes('#/people');
     await button(bob.page, 'Requests 1').click();
     await bob.page.getByRole('region', { name: 'People' }).getByRole('link', { name: 'Zed' }).click();
@@ -560,7 +560,7 @@ story(
     await bob.page.keyboard.press('Escape');
     await goes(`#/c/${conversation_id}`);
     await until(1, async () => (await widths(bob.log)).length);
-    await zed.call('Friends.Ask', { request_id: 'ask', user_id: bob.id });
+    await zed.call('Friends.SendRequest', { request_id: 'ask', user_id: bob.id });
     await bob.page.getByRole('link', { name: /^People 1/ }).waitFor();
     assert.equal((await widths(bob.log)).length, 1);
   },

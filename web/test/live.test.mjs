@@ -93,7 +93,7 @@ story('two share their live locations, are told when they are near, and nothing 
   await all.getByRole('combobox').selectOption('500 m');
   for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(barriers), []);
   await ann.page.reload(); // It goes on.
-  await until(500, async () => (await bob.call('Live.Now', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
+  await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
   await ann.context.setGeolocation(north(1700));
   await all.getByText('Ann · 300 m').waitFor(slowly);
   await all.getByText('Ann is near: 300 m').waitFor(slowly);
@@ -198,7 +198,7 @@ story('no live location begins with a fix that is rough, or with none', async (w
   await ann.context.setGeolocation(null);
   await ann.presses('Share my live location');
   await ann.page.getByText('cannot find out where you are').waitFor(slowly);
-  assert.deepEqual(await ann.call('Live.Now', { conversation_id: talk }), {});
+  assert.deepEqual(await ann.call('Live.List', { conversation_id: talk }), {});
 });
 
 story('a live location whose first point the server has dropped does not stay empty for a minute', async (world) => {

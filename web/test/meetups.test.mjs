@@ -82,7 +82,7 @@ story(
     await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
     await button(next, 'Going').dblclick();
     await next.getByText('Sha Ha slipway').waitFor();
-    assert.equal((await dan.call('Meetups.People', { conversation_id, seq })).people, undefined);
+    assert.equal((await dan.call('Meetups.Attendees', { conversation_id, seq })).people, undefined);
     await dan.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
     await card(ann, 'Dawn swim').getByText('2 going · Full').waitFor();
 
@@ -202,7 +202,7 @@ story(
     await button(sheet(ann), 'Turn away').click();
     await gone(button(sheet(ann), 'Check in Cat'));
     await until(
-      'TURNED_AWAY',
+      'REMOVED_BY_ORGANISER',
       async () => (await cat.call('Meetups.Get', { conversation_id, seq })).meetup.mine.state,
     );
     await button(sheet(ann), 'Turned away').click();

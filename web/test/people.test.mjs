@@ -79,7 +79,7 @@ story('friends get a star and tags, which sort them on every device', async (wor
   const ann = await world.person('Ann');
   await ann.call('Friends.SetRules', { request_id: 'r', rule: 'AT_ONCE' });
   const [bob, zoe] = [await world.reader('Bob'), await world.reader('Zoe')];
-  for (const friend of [bob, zoe]) await friend.call('Friends.Ask', { request_id: 'a', user_id: ann.id });
+  for (const friend of [bob, zoe]) await friend.call('Friends.SendRequest', { request_id: 'a', user_id: ann.id });
   await ann.page.getByRole('link', { name: 'People' }).click();
   const listed = async () =>
     (await ann.page.getByRole('region', { name: 'People' }).getByRole('listitem').allInnerTexts()).map(
@@ -101,7 +101,7 @@ story('friends get a star and tags, which sort them on every device', async (wor
 
 story('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
   const server = await Server.start(
-    ...['ask_age=true', 'least_age=13', 'least_age_by_country=true', 'age_reports_to_freeze=1'].map(
+    ...['ask_age=true', 'min_age=13', 'min_age_by_country=true', 'age_reports_to_freeze=1'].map(
       (s) => `tenants.demo.policy.${s}`,
     ),
     'tenants.demo.run_by=help@harbour.example',
@@ -159,7 +159,7 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
 
 story('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
   const server = await Server.start(
-    ...['ask_age=true', 'least_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
+    ...['ask_age=true', 'min_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
   );
   const pages = [];
   const born = async (id, years) => {

@@ -234,7 +234,7 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   await album('Ideas for the new boathouse', 'MEMBERS', []);
   await album('Night paddle', 'MEMBERS', ['night']);
   const seq = await album('Round Sharp Island', 'PUBLIC', ['dawn', 'ridge', 'night', 'bay', 'cove', 'dusk', 'bay']);
-  await max.call('Albums.Plead', { conversation_id, seq, item_id: 7 });
+  await max.call('Albums.RequestRemoval', { conversation_id, seq, item_id: 7 });
   await ann.call('Messages.Send', {
     conversation_id,
     content: { text: { text: 'Beginners are welcome on Sundays: https://paddlers.example/start' } },
@@ -374,9 +374,9 @@ async function town(world, ann) {
     announcement: 'Kiln days, glazes, and who brings the cake',
     user_ids: [ann.id],
   });
-  await stranger.call('Friends.Ask', { request_id: 'f', user_id: ann.id, text: 'We met at the slipway on Sunday' });
-  await tomas.call('Friends.Ask', { request_id: 'f', user_id: ann.id, text: '' });
-  await ann.call('Friends.Ask', { request_id: 'f', user_id: tomas.id, text: '' });
+  await stranger.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: 'We met at the slipway on Sunday' });
+  await tomas.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: '' });
+  await ann.call('Friends.SendRequest', { request_id: 'f', user_id: tomas.id, text: '' });
   await until(1, async () => (await ann.call('Friends.List')).friends?.length);
   await ann.call('Friends.Tag', { request_id: 'g', user_id: tomas.id, starred: true, tags: ['paddling', 'семья'] });
   for (const method of ['Consents.Give', 'Consents.Withdraw'])
@@ -391,7 +391,7 @@ async function town(world, ann) {
     first_name: 'Max',
     last_name: 'from the boatyard',
   });
-  await ann.call('Privacy.Except', {
+  await ann.call('Privacy.SetException', {
     request_id: 'e',
     act: 'SEE_PRESENCE',
     user_ids: [sam.id, wang.id],

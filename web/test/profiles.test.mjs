@@ -185,10 +185,10 @@ story('who did not ask for a copy of their data stops it, and signs out who did'
   await ann.page.reload(); // That is no answer.
   await ann.page.getByRole('button', { name: 'That was not me' }).click();
   await ann.page.getByRole('dialog', { name: 'The copy was stopped' }).waitFor();
-  assert.deepEqual(await ann.call('Accounts.Exported', {}), {});
+  assert.deepEqual(await ann.call('Accounts.GetExport', {}), {});
   await ann.page.getByRole('button', { name: 'Sign out all other devices' }).click();
   await until('refused', () =>
-    ann.call('Accounts.Exported', {}).then(
+    ann.call('Accounts.GetExport', {}).then(
       () => 'answered',
       () => 'refused',
     ),

@@ -27,7 +27,7 @@ func Say(text string) *Act { return &Act{What: &Act_Say{text}} }
 func Note(seq uint64) *Act { return &Act{What: &Act_Note{seq}} }
 
 // Signal signals.
-func Signal(text string) *Act { return &Act{What: &Act_Pulse{text}} }
+func Signal(text string) *Act { return &Act{What: &Act_Signal{text}} }
 
 // Revise rewrites a Said.
 func Revise(seq uint64, text string) *Act {

@@ -812,7 +812,7 @@ type Act struct {
 	//	*Act_Sum
 	//	*Act_Say
 	//	*Act_Note
-	//	*Act_Pulse
+	//	*Act_Signal
 	//	*Act_Rewrite
 	//	*Act_Quote
 	//	*Act_Tell
@@ -951,10 +951,10 @@ func (x *Act) GetNote() uint64 {
 	return 0
 }
 
-func (x *Act) GetPulse() string {
+func (x *Act) GetSignal() string {
 	if x != nil {
-		if x, ok := x.What.(*Act_Pulse); ok {
-			return x.Pulse
+		if x, ok := x.What.(*Act_Signal); ok {
+			return x.Signal
 		}
 	}
 	return ""
@@ -1212,8 +1212,8 @@ type Act_Note struct {
 	Note uint64 `protobuf:"varint,8,opt,name=note,proto3,oneof"` // Emits Noted about the Said at a seq; replies its seq.
 }
 
-type Act_Pulse struct {
-	Pulse string `protobuf:"bytes,9,opt,name=pulse,proto3,oneof"` // Signals Pulsed.
+type Act_Signal struct {
+	Signal string `protobuf:"bytes,9,opt,name=signal,proto3,oneof"` // Signals Pinged.
 }
 
 type Act_Rewrite struct {
@@ -1297,7 +1297,7 @@ type Act_Last struct {
 }
 
 type Act_Whisper struct {
-	Whisper string `protobuf:"bytes,30,opt,name=whisper,proto3,oneof"` // Signals Pulsed to ann.
+	Whisper string `protobuf:"bytes,30,opt,name=whisper,proto3,oneof"` // Signals Pinged to ann.
 }
 
 type Act_Log struct {
@@ -1328,7 +1328,7 @@ func (*Act_Say) isAct_What() {}
 
 func (*Act_Note) isAct_What() {}
 
-func (*Act_Pulse) isAct_What() {}
+func (*Act_Signal) isAct_What() {}
 
 func (*Act_Rewrite) isAct_What() {}
 
@@ -1757,7 +1757,7 @@ func (x *Count) GetN() int64 {
 type Mark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	N             int64                  `protobuf:"varint,1,opt,name=n,proto3" json:"n,omitempty"`
-	Stamp         uint64                 `protobuf:"fixed64,2,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision      uint64                 `protobuf:"fixed64,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1799,9 +1799,9 @@ func (x *Mark) GetN() int64 {
 	return 0
 }
 
-func (x *Mark) GetStamp() uint64 {
+func (x *Mark) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
@@ -2070,27 +2070,27 @@ func (x *Noted) GetSaid() *Said {
 	return nil
 }
 
-type Pulsed struct {
+type Pinged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Pulsed) Reset() {
-	*x = Pulsed{}
+func (x *Pinged) Reset() {
+	*x = Pinged{}
 	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Pulsed) String() string {
+func (x *Pinged) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Pulsed) ProtoMessage() {}
+func (*Pinged) ProtoMessage() {}
 
-func (x *Pulsed) ProtoReflect() protoreflect.Message {
+func (x *Pinged) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_entity_entitytest_counters_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2102,12 +2102,12 @@ func (x *Pulsed) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Pulsed.ProtoReflect.Descriptor instead.
-func (*Pulsed) Descriptor() ([]byte, []int) {
+// Deprecated: Use Pinged.ProtoReflect.Descriptor instead.
+func (*Pinged) Descriptor() ([]byte, []int) {
 	return file_actors_entity_entitytest_counters_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *Pulsed) GetText() string {
+func (x *Pinged) GetText() string {
 	if x != nil {
 		return x.Text
 	}
@@ -2317,7 +2317,7 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"\n" +
 	"DoResponse\x12\x18\n" +
 	"\anumbers\x18\x01 \x03(\x04R\anumbers\x12\x14\n" +
-	"\x05texts\x18\x02 \x03(\tR\x05texts\"\xb8\a\n" +
+	"\x05texts\x18\x02 \x03(\tR\x05texts\"\xba\a\n" +
 	"\x03Act\x12\"\n" +
 	"\x03put\x18\x01 \x01(\v2\x0e.kith.test.PutH\x00R\x03put\x12\x18\n" +
 	"\x06delete\x18\x02 \x01(\tH\x00R\x06delete\x12\x12\n" +
@@ -2326,8 +2326,8 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"\x04scan\x18\x05 \x01(\tH\x00R\x04scan\x12\x12\n" +
 	"\x03sum\x18\x06 \x01(\bH\x00R\x03sum\x12\x12\n" +
 	"\x03say\x18\a \x01(\tH\x00R\x03say\x12\x14\n" +
-	"\x04note\x18\b \x01(\x04H\x00R\x04note\x12\x16\n" +
-	"\x05pulse\x18\t \x01(\tH\x00R\x05pulse\x12.\n" +
+	"\x04note\x18\b \x01(\x04H\x00R\x04note\x12\x18\n" +
+	"\x06signal\x18\t \x01(\tH\x00R\x06signal\x12.\n" +
 	"\arewrite\x18\n" +
 	" \x01(\v2\x12.kith.test.RewriteH\x00R\arewrite\x12\x16\n" +
 	"\x05quote\x18\v \x01(\x04H\x00R\x05quote\x12%\n" +
@@ -2377,10 +2377,10 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"\x06tenant\x18\x03 \x01(\rR\x06tenant\x12\x17\n" +
 	"\ato_user\x18\x04 \x01(\bR\x06toUser\"1\n" +
 	"\x05Count\x12\f\n" +
-	"\x01n\x18\x01 \x01(\x03R\x01n:\x1a\x9a\xb5\x18\x16\b\x80\xfe\x01\x1a\ato test0\x03@\x01J\x01\bX\x01\"H\n" +
+	"\x01n\x18\x01 \x01(\x03R\x01n:\x1a\x9a\xb5\x18\x16\b\x80\xfe\x01\x1a\ato test0\x03@\x01J\x01\bX\x01\"N\n" +
 	"\x04Mark\x12\f\n" +
-	"\x01n\x18\x01 \x01(\x03R\x01n\x12\x14\n" +
-	"\x05stamp\x18\x02 \x01(\x06R\x05stamp:\x1c\x9a\xb5\x18\x18\b\x83\xfe\x01\x1a\ato test0\x038\x01@\x01J\x01\bX\x01\"\x99\x01\n" +
+	"\x01n\x18\x01 \x01(\x03R\x01n\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x06R\brevision:\x1c\x9a\xb5\x18\x18\b\x83\xfe\x01\x1a\ato test0\x038\x01@\x01J\x01\bX\x01\"\x99\x01\n" +
 	"\x05Grant\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12+\n" +
@@ -2396,7 +2396,7 @@ const file_actors_entity_entitytest_counters_proto_rawDesc = "" +
 	"\x05Noted\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12,\n" +
 	"\x04said\x18\x02 \x01(\v2\x0f.kith.test.SaidB\a\xa2\xb5\x18\x03seqR\x04said:\f\x92\xb5\x18\b\b\x81\xe0\x01\x10\x02\x18\x01\"*\n" +
-	"\x06Pulsed\x12\x12\n" +
+	"\x06Pinged\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text:\f\x92\xb5\x18\b\b\x82\xe0\x01\x10\x03\x18\x01\"\x94\x01\n" +
 	"\vLookRequest\x12\x1d\n" +
 	"\n" +
@@ -2477,7 +2477,7 @@ var file_actors_entity_entitytest_counters_proto_goTypes = []any{
 	(*Signer)(nil),        // 26: kith.test.Signer
 	(*Said)(nil),          // 27: kith.test.Said
 	(*Noted)(nil),         // 28: kith.test.Noted
-	(*Pulsed)(nil),        // 29: kith.test.Pulsed
+	(*Pinged)(nil),        // 29: kith.test.Pinged
 	(*LookRequest)(nil),   // 30: kith.test.LookRequest
 	(*LookResponse)(nil),  // 31: kith.test.LookResponse
 }
@@ -2547,7 +2547,7 @@ func file_actors_entity_entitytest_counters_proto_init() {
 		(*Act_Sum)(nil),
 		(*Act_Say)(nil),
 		(*Act_Note)(nil),
-		(*Act_Pulse)(nil),
+		(*Act_Signal)(nil),
 		(*Act_Rewrite)(nil),
 		(*Act_Quote)(nil),
 		(*Act_Tell)(nil),

@@ -197,11 +197,11 @@ func (m *Noted) MarshalToSizedBufferVT(b []byte) (int, error) { return pb.ProtoM
 func (m *Noted) UnmarshalVT(b []byte) error                   { return pb.ProtoMerge(m, b) }
 func (m *Noted) CloneVT() *Noted                              { return pb.ProtoClone(m).(*Noted) }
 
-func (m *Pulsed) SizeVT() int                                  { return pb.ProtoSize(m) }
-func (m *Pulsed) MarshalVT() ([]byte, error)                   { return pb.ProtoMarshal(m) }
-func (m *Pulsed) MarshalToSizedBufferVT(b []byte) (int, error) { return pb.ProtoMarshalToEnd(m, b) }
-func (m *Pulsed) UnmarshalVT(b []byte) error                   { return pb.ProtoMerge(m, b) }
-func (m *Pulsed) CloneVT() *Pulsed                             { return pb.ProtoClone(m).(*Pulsed) }
+func (m *Pinged) SizeVT() int                                  { return pb.ProtoSize(m) }
+func (m *Pinged) MarshalVT() ([]byte, error)                   { return pb.ProtoMarshal(m) }
+func (m *Pinged) MarshalToSizedBufferVT(b []byte) (int, error) { return pb.ProtoMarshalToEnd(m, b) }
+func (m *Pinged) UnmarshalVT(b []byte) error                   { return pb.ProtoMerge(m, b) }
+func (m *Pinged) CloneVT() *Pinged                             { return pb.ProtoClone(m).(*Pinged) }
 
 func (m *LookRequest) SizeVT() int                { return pb.ProtoSize(m) }
 func (m *LookRequest) MarshalVT() ([]byte, error) { return pb.ProtoMarshal(m) }

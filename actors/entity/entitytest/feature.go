@@ -172,7 +172,7 @@ func read(v entity.Viewer, a *Act, reply *DoResponse) error {
 		number(uint64(sum.Of(v)))
 	case *Act_Recall:
 		row, _ := marks.Get(v, MarkKey{Text: what.Recall})
-		number(row.GetStamp())
+		number(row.GetRevision())
 	case *Act_Ask:
 		got, err := entity.Ask[*SumResponse](v, &SumRequest{CounterId: what.Ask})
 		if err != nil {
@@ -228,8 +228,8 @@ func write(tx *entity.Tx, a *Act, reply *DoResponse) error {
 		number(tx.Emit(&Said{Text: what.Say}))
 	case *Act_Note:
 		number(tx.Emit(&Noted{Seq: what.Note, Said: &Said{Text: "as it was heard live"}}))
-	case *Act_Pulse:
-		tx.Signal(&Pulsed{Text: what.Pulse})
+	case *Act_Signal:
+		tx.Signal(&Pinged{Text: what.Signal})
 	case *Act_Rewrite:
 		tx.Rewrite(what.Rewrite.Seq, &Said{Text: what.Rewrite.Text})
 	case *Act_RewriteAsNote:
@@ -278,7 +278,7 @@ func later(tx *entity.Tx, a *Act, reply *DoResponse) error {
 		number(tx.EmitLast(&Said{Text: what.Last}, entity.UserNumber(tx.Self().Tenant, "ann")))
 	case *Act_Whisper:
 		ann := entity.UserNumber(tx.Self().Tenant, "ann")
-		tx.SignalTo([]uint64{ann, ann}, &Pulsed{Text: what.Whisper})
+		tx.SignalTo([]uint64{ann, ann}, &Pinged{Text: what.Whisper})
 	case *Act_Log:
 		tx.Events(1, tx.Head().Seq, false, func(e *entity.Event) bool {
 			number(e.Seq)

@@ -29,7 +29,7 @@ var (
 	maxPaired = policy.NewInt("accessories", 20, policy.Setting[int]{Unit: "accessories", Min: 1, Max: 100,
 		About: "bounds the accessories that somebody has paired."})
 	// This key is used by the table AccessoryEntry.
-	_ = policy.NewDuration("accessory_log_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
+	_ = policy.NewDuration("accessory_log_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
 		About: "is how long people can see what was done with their accessories."})
 )
 

@@ -63,7 +63,7 @@ var (
 	deleteDelay = policy.NewDuration("account_delete_delay", 0, policy.Setting[time.Duration]{Min: 0, Max: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: checkDeleteDelay})
-	idKept = policy.NewDuration("account_id_kept", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	idKept = policy.NewDuration("erased_user_id_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
 			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
@@ -113,16 +113,16 @@ func deferErasure(tx *entity.Tx, account *pb.Account) bool {
 	return !over
 }
 
-func deletionPolicy(v *entity.View, _ *pb.DeletionRequest) (*pb.DeletionResponse, error) {
-	return &pb.DeletionResponse{Messages: conversation.EraseMessages.Of(v), Seconds: uint32(deleteDelay.Of(v) / time.Second)}, nil
+func deletionPolicy(v *entity.View, _ *pb.DeletionPolicyRequest) (*pb.DeletionPolicyResponse, error) {
+	return &pb.DeletionPolicyResponse{Messages: conversation.EraseMessages.Of(v), Seconds: uint32(deleteDelay.Of(v) / time.Second)}, nil
 }
 
-func cancelDelete(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, error) {
+func cancelDelete(tx *entity.Tx, _ *pb.CancelAccountDeletionRequest) (*pb.CancelAccountDeletionResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
 	user.CancelDeletion(tx)
-	return &pb.KeepAccountResponse{}, nil
+	return &pb.CancelAccountDeletionResponse{}, nil
 }
 
 // erase can come twice, or for somebody who has kept the account or who has the id of an erased
@@ -157,7 +157,7 @@ func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccou
 
 // releaseUserID runs when nobody needs the row of an erased person any more. It may run early, and after a
 // clock was ahead the row may say a time that is far too late.
-func releaseUserID(tx *entity.Tx, req *pb.FreeAccountRequest) (*pb.FreeAccountResponse, error) {
+func releaseUserID(tx *entity.Tx, req *pb.ReleaseUserIdRequest) (*pb.ReleaseUserIdResponse, error) {
 	account := user.Accounts.Edit(tx)
 	latest := tx.Now().Add(idKept.Of(tx)).UnixMilli()
 	switch {
@@ -169,5 +169,5 @@ func releaseUserID(tx *entity.Tx, req *pb.FreeAccountRequest) (*pb.FreeAccountRe
 		user.Accounts.Put(tx, account)
 		tx.TellAt(nil, time.UnixMilli(account.FreeAt), req)
 	}
-	return &pb.FreeAccountResponse{}, nil
+	return &pb.ReleaseUserIdResponse{}, nil
 }

@@ -28,7 +28,7 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 		case conversation.EraseMessages.Of(tx) && from <= through:
 			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through})
 		case conversation.HasPosts(tx) && from <= through:
-			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through, OnlyForFewer: true})
+			tx.Continue(&pb.ForgetMessagesRequest{Member: m.Number, From: from, Through: through, OnlyRestricted: true})
 		}
 	}
 	if next := tx.ErasePerson(who, req.After); next != nil {
@@ -48,7 +48,7 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 		through = revoke(tx, req, through)
 	}
 	if through < req.Through {
-		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through, OnlyForFewer: req.OnlyForFewer})
+		tx.Continue(&pb.ForgetMessagesRequest{Member: req.Member, From: through + 1, Through: req.Through, OnlyRestricted: req.OnlyRestricted})
 	}
 	return &pb.ForgetMessagesResponse{}, nil
 }
@@ -93,7 +93,7 @@ func withoutName(e *entity.Event) entity.Message {
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
 	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch)
 	for _, seq := range theirs {
-		if !req.OnlyForFewer || conversation.IsRestrictedPost(tx, seq) {
+		if !req.OnlyRestricted || conversation.IsRestrictedPost(tx, seq) {
 			conversation.RevokeAsServer(tx, seq)
 		}
 	}
@@ -106,13 +106,13 @@ func forgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) (*pb.ForgetOwnerResp
 	return &pb.ForgetOwnerResponse{}, nil
 }
 
-func notePrivilege(tx *entity.Tx, req *pb.FavourRequest) (*pb.FavourResponse, error) {
-	user.EditRelation(tx, req.By, func(tie *pb.Trace) { tie.Favoured = !req.Ended })
-	return &pb.FavourResponse{}, nil
+func notePrivilege(tx *entity.Tx, req *pb.NotePrivilegeRequest) (*pb.NotePrivilegeResponse, error) {
+	user.EditRelation(tx, req.By, func(tie *pb.DataLocation) { tie.HasPrivilege = !req.Ended })
+	return &pb.NotePrivilegeResponse{}, nil
 }
 
 // forgetRelation runs after the hooks of other features have deleted their rows.
-func forgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
-	user.EditRelation(tx, req.User, (*pb.Trace).Reset)
-	return &pb.ForgetRelativeResponse{}, nil
+func forgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) (*pb.ForgetRelationResponse, error) {
+	user.EditRelation(tx, req.User, (*pb.DataLocation).Reset)
+	return &pb.ForgetRelationResponse{}, nil
 }

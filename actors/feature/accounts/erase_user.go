@@ -62,11 +62,11 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		account.ErasedId, account.ErasedSeq = "", 0
 	}
 	user.Accounts.Put(tx, account)
-	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.FreeAccountRequest{})
+	tx.TellAt(nil, time.UnixMilli(account.FreeAt), &pb.ReleaseUserIdRequest{})
 	return resp, nil
 }
 
-func erasureStatus(v *entity.View, _ *pb.ErasureRequest) (*pb.ErasureResponse, error) {
+func erasureStatus(v *entity.View, _ *pb.ErasureStatusRequest) (*pb.ErasureStatusResponse, error) {
 	account, _ := user.Accounts.Get(v)
-	return &pb.ErasureResponse{ErasedAt: account.GetErasedAt(), Done: account.GetDone(), Places: account.GetPlaces()}, nil
+	return &pb.ErasureStatusResponse{ErasedAt: account.GetErasedAt(), Done: account.GetDone(), Places: account.GetPlaces()}, nil
 }

@@ -17,7 +17,7 @@ var (
 		Check:    checkExportDelay})
 	exportWindow = policy.NewDuration("export_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
-	exportAgain = policy.NewDuration("export_again", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
+	exportAgain = policy.NewDuration("export_cooldown", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
 )
@@ -33,8 +33,8 @@ func checkExportDelay(p *policy.Policy, delay time.Duration) error {
 }
 
 var (
-	exports   = entity.OneRow[pb.AskedExport]()    // the last copy that the user has asked for
-	operators = entity.OneRow[pb.OperatorExport]() // the last one that the operator has taken
+	exports   = entity.OneRow[pb.RequestedExport]() // the last copy that the user has asked for
+	operators = entity.OneRow[pb.OperatorExport]()  // the last one that the operator has taken
 )
 
 // export asks for a copy.
@@ -56,30 +56,30 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 	if exportDelay.Of(tx) == 0 {
 		from = tx.Now()
 	}
-	row := &pb.AskedExport{
+	row := &pb.RequestedExport{
 		AskedAt: tx.MaxNow().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
 	}
 	exports.Put(tx, row)
 	times := activeExport(tx, row)
-	tx.Emit(&pb.ExportAsked{Times: times})
+	tx.Emit(&pb.ExportRequested{Times: times})
 	return &pb.ExportResponse{Times: times}, nil
 }
 
-func getExport(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, error) {
+func getExport(v *entity.View, _ *pb.GetExportRequest) (*pb.GetExportResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
 	last, _ := exports.Get(v)
 	taken, _ := operators.Get(v)
-	resp := &pb.ExportedResponse{Times: activeExport(v, last), OperatorAt: taken.GetAt()}
+	resp := &pb.GetExportResponse{Times: activeExport(v, last), OperatorAt: taken.GetAt()}
 	if resp.Times == nil {
-		resp.AgainAt = nextExportAt(v, last)
+		resp.NextAllowedAt = nextExportAt(v, last)
 	}
 	return resp, nil
 }
 
 // activeExport returns the times of a copy that somebody waits for or can download, or nil.
-func activeExport(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
+func activeExport(v entity.Viewer, last *pb.RequestedExport) *pb.ExportTimes {
 	if last == nil || last.Stopped || v.Now().UnixMilli() >= last.Until {
 		return nil
 	}
@@ -90,7 +90,7 @@ func activeExport(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
 }
 
 // nextExportAt returns when the user can ask for the next copy, or 0 if they can now.
-func nextExportAt(v entity.Viewer, last *pb.AskedExport) int64 {
+func nextExportAt(v entity.Viewer, last *pb.RequestedExport) int64 {
 	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
 		return 0
@@ -113,7 +113,7 @@ func stopExport(tx *entity.Tx, _ *pb.StopExportRequest) (*pb.StopExportResponse,
 }
 
 // downloadExport is called by the gateway before a copy is sent.
-func downloadExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportResponse, error) {
+func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadExportResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func downloadExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRes
 		}
 	}
 	if !req.Silent {
-		tx.Emit(&pb.ExportTaken{DeviceId: tx.Caller().Device})
+		tx.Emit(&pb.ExportDownloaded{DeviceId: tx.Caller().Device})
 	}
-	return &pb.TakeExportResponse{}, nil
+	return &pb.DownloadExportResponse{}, nil
 }

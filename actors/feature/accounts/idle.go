@@ -9,7 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-var defaultIdleTTL = policy.NewDuration("account_idle_kept", policy.Unlimited, policy.Setting[time.Duration]{Min: 30 * day, Max: policy.Unlimited,
+var defaultIdleTTL = policy.NewDuration("idle_account_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 30 * day, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"chatters": 183 * day},
 	Promised: map[string][2]time.Duration{"chatters": {183 * day, 730 * day}},
 	About: "is how long an account is kept that nobody uses, unless its owner chooses another time. Then it is deleted as if they had done it. " +
@@ -31,7 +31,7 @@ func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error
 	}
 	account, _ := user.Accounts.Get(v)
 	return &pb.GetAccountResponse{
-		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleLife(v, account)), UsualIdleDays: inDays(defaultIdleTTL.Of(v)),
+		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleLife(v, account)), DefaultIdleDays: inDays(defaultIdleTTL.Of(v)),
 	}, nil
 }
 
@@ -42,7 +42,7 @@ func inDays(life time.Duration) uint32 {
 	return uint32(life / day)
 }
 
-func setIdleDays(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, error) {
+func setIdleDays(tx *entity.Tx, req *pb.SetIdleDaysRequest) (*pb.SetIdleDaysResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func setIdleDays(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, er
 		account.IdleDays = req.Days
 		touch(tx, account)
 	}
-	return &pb.SetIdleResponse{}, nil
+	return &pb.SetIdleDaysResponse{}, nil
 }
 
 // idleLife returns how long the account is kept without use.
@@ -96,23 +96,23 @@ func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
 	if kept := idleLife(tx, account); kept != policy.Unlimited {
-		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.EndIdleRequest{})
+		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.ExpireIdleRequest{})
 	} else {
-		tx.CancelTimer(nil, &pb.EndIdleRequest{})
+		tx.CancelTimer(nil, &pb.ExpireIdleRequest{})
 	}
 }
 
-// applyIdlePolicy applies another account_idle_kept to somebody who may never connect again.
+// applyIdlePolicy applies another idle_account_ttl to somebody who may never connect again.
 func applyIdlePolicy(tx *entity.Tx) {
 	if account, _ := user.Accounts.Get(tx); account.GetCreatedAt() != 0 {
-		tx.TellAt(nil, tx.Now(), &pb.EndIdleRequest{})
+		tx.TellAt(nil, tx.Now(), &pb.ExpireIdleRequest{})
 	}
 }
 
 // expireIdle runs twice: to warn, and to delete. It may run early, and the policy or the clock may have
 // changed since the timer was set.
-func expireIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error) {
-	resp, account := &pb.EndIdleResponse{}, user.Accounts.Edit(tx)
+func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleResponse, error) {
+	resp, account := &pb.ExpireIdleResponse{}, user.Accounts.Edit(tx)
 	kept := idleLife(tx, account)
 	if account.CreatedAt == 0 || kept == policy.Unlimited {
 		return resp, nil

@@ -178,12 +178,12 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected() || corrects, old.GetWasFrozen()
 	user.Ages.Put(tx, age)
 	if ends := max(age.EndsAt, age.RefusedUntil); ends != 0 {
-		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
+		tx.TellAt(nil, time.UnixMilli(ends), &pb.AdvanceAgeBandRequest{})
 	} else {
-		tx.CancelTimer(nil, &pb.TurnAgeRequest{})
+		tx.CancelTimer(nil, &pb.AdvanceAgeBandRequest{})
 	}
 	if falseAge || old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: falseAge || tightens(tx, old, age)})
+		tx.Emit(&pb.AgeChanged{Band: age.Band, Rechecked: falseAge || tightens(tx, old, age)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})
@@ -191,14 +191,14 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 }
 
 // advanceBand moves the user into the next band, or ends a refusal. It may run early.
-func advanceBand(tx *entity.Tx, _ *pb.TurnAgeRequest) (*pb.TurnAgeResponse, error) {
+func advanceBand(tx *entity.Tx, _ *pb.AdvanceAgeBandRequest) (*pb.AdvanceAgeBandResponse, error) {
 	known, _ := user.Ages.Get(tx)
 	switch ends := max(known.GetEndsAt(), known.GetRefusedUntil()); {
 	case ends == 0:
 	case known.RefusedUntil != 0 && user.AgeRefused(tx, known.RefusedUntil) == 0:
 		user.Ages.Delete(tx)
 	case tx.Now().UnixMilli() < ends:
-		tx.TellAt(nil, time.UnixMilli(ends), &pb.TurnAgeRequest{})
+		tx.TellAt(nil, time.UnixMilli(ends), &pb.AdvanceAgeBandRequest{})
 	default:
 		next := &pb.Age{Band: known.Band + 1}
 		if next.Band != pb.AgeBand_ADULT {
@@ -207,7 +207,7 @@ func advanceBand(tx *entity.Tx, _ *pb.TurnAgeRequest) (*pb.TurnAgeResponse, erro
 		}
 		set(tx, next, time.Time{}) // If the server was off for years, the timer is due again at once.
 	}
-	return &pb.TurnAgeResponse{}, nil
+	return &pb.AdvanceAgeBandResponse{}, nil
 }
 
 func get(v *entity.View, _ *pb.GetAgeRequest) (*pb.GetAgeResponse, error) {

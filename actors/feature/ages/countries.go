@@ -8,9 +8,9 @@ import (
 	"kith/actors/user"
 )
 
-var byCountry = policy.NewBool("least_age_by_country", false, policy.Setting[bool]{
+var byCountry = policy.NewBool("min_age_by_country", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"baba": true},
-	About: "also asks people where they live, and raises least_age to the age from which that country lets them agree to the use of their data: " +
+	About: "also asks people where they live, and raises min_age to the age from which that country lets them agree to the use of their data: " +
 		"up to 16 in the European Economic Area, 14 in China and South Korea. The country is not stored. It has no effect on the claim birthdate."})
 
 // leastAgeIn returns from which age somebody who lives in a country can use the server. The country

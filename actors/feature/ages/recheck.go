@@ -41,59 +41,59 @@ func becameAdultEarlier(known *pb.Age, born time.Time) bool {
 
 // recheck passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
 // the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has given a false age.
-func recheck(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
+func recheck(tx *entity.Tx, req *pb.RecheckRequest) (*pb.RecheckResponse, error) {
 	for _, id := range req.People {
 		switch other := entity.User(tx.Self().Tenant, id); {
 		case other == tx.Self():
-		case req.Posed && user.IsMinor(tx):
-			user.FalseAgeAdults.Put(tx, pb.PoserKey{User: other.ID}, &pb.Poser{})
+		case req.FalseAge && user.IsMinor(tx):
+			user.FalseAgeAdults.Put(tx, pb.FalseAgeAdultKey{User: other.ID}, &pb.FalseAgeAdult{})
 			user.SyncRelation(tx, other.ID)
-		case !req.Posed:
+		case !req.FalseAge:
 			reportFalseAge(tx, other)
 		}
 	}
-	return &pb.RejudgeResponse{}, nil
+	return &pb.RecheckResponse{}, nil
 }
 
 // reportFalseAge tells somebody that the user has given a false age, unless the user is a minor.
 func reportFalseAge(tx *entity.Tx, to entity.Ref) {
 	if account, here := user.Accounts.Get(tx); here && !user.IsMinor(tx) {
-		tx.Tell(to, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
+		tx.Tell(to, &pb.RecheckRequest{People: []string{account.UserId}, FalseAge: true})
 	}
 }
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.Rejudged && !user.IsMinor(tx) {
-		tx.Continue(&pb.ReviewFavouringRequest{})
+	if changed.Rechecked && !user.IsMinor(tx) {
+		tx.Continue(&pb.RecheckPrivilegesRequest{})
 	}
 	return nil
 }
 
 // recheckPrivileges tells some of the people who have the user as a contact or an exception. Only traces lead to them.
-func recheckPrivileges(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
+func recheckPrivileges(tx *entity.Tx, req *pb.RecheckPrivilegesRequest) (*pb.RecheckPrivilegesResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, user.RecheckBatch)
 	if err != nil {
 		return nil, err
 	}
 	tenant, rows := tx.Self().Tenant, 0
-	for key, trace := range user.DataLocations.ScanAfter(tx, nil, pb.TraceKey{Entity: pb.Entity{Tenant: uint32(tenant), Kind: pb.Kind_USER, Number: after}}) {
+	for key, trace := range user.DataLocations.ScanAfter(tx, nil, pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(tenant), Kind: pb.Kind_USER, Number: after}}) {
 		if key.Entity.Kind != pb.Kind_USER {
 			break
 		}
-		if trace.Favoured {
+		if trace.HasPrivilege {
 			reportFalseAge(tx, entity.Ref{Tenant: tenant, Kind: pb.Kind_USER, ID: key.Entity.Number})
 		}
 		if rows++; rows == limit {
-			tx.Continue(&pb.ReviewFavouringRequest{Cursor: entity.Cursor(key.Entity.Number)})
+			tx.Continue(&pb.RecheckPrivilegesRequest{Cursor: entity.Cursor(key.Entity.Number)})
 			break
 		}
 	}
-	return &pb.ReviewFavouringResponse{}, nil
+	return &pb.RecheckPrivilegesResponse{}, nil
 }
 
 // beforeForgetRelation makes the next person with the id of an adult with a false age an ordinary stranger.
-func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
-	if key := (pb.PoserKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
+	if key := (pb.FalseAgeAdultKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
 		user.FalseAgeAdults.Delete(tx, key)
 	}
 	return nil

@@ -8,13 +8,13 @@ import (
 
 // Only the tenant calls these methods: its operator in the console, or its back end with a server key.
 
-func listReported(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedResponse, error) {
+func listReported(v *entity.View, req *pb.ListAgeReportedRequest) (*pb.ListAgeReportedResponse, error) {
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ListDoubtedResponse{}
-	resp.People, resp.Cursor = entity.TakePage(reportedUsers.ScanAfter(v, nil, pb.DoubtedPersonKey{User: after}), limit, func(k pb.DoubtedPersonKey) uint64 { return k.User })
+	resp := &pb.ListAgeReportedResponse{}
+	resp.People, resp.Cursor = entity.TakePage(reportedUsers.ScanAfter(v, nil, pb.AgeCaseItemKey{User: after}), limit, func(k pb.AgeCaseItemKey) uint64 { return k.User })
 	return resp, nil
 }
 
@@ -23,13 +23,13 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v), Doubted: user.AgeCases.Has(v)}
+	resp := &pb.AgeReportsResponse{Band: age.Band, Checked: age.Checked, FrozenUntil: user.FrozenUntil(v), Pending: user.AgeCases.Has(v)}
 	made := user.AgeCases.Edit(v).Reports
-	asks := make([]*pb.SaidOfAgeRequest, len(made))
+	asks := make([]*pb.AgeReportTextRequest, len(made))
 	for i, r := range made {
-		asks[i] = &pb.SaidOfAgeRequest{UserId: r.UserId, About: v.Self().ID}
+		asks[i] = &pb.AgeReportTextRequest{UserId: r.UserId, About: v.Self().ID}
 	}
-	for i, a := range entity.AskAll[*pb.SaidOfAgeResponse](v, asks) {
+	for i, a := range entity.AskAll[*pb.AgeReportTextResponse](v, asks) {
 		if a.Err != nil {
 			return nil, a.Err
 		}
@@ -40,12 +40,12 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 	return resp, nil
 }
 
-func reportText(v *entity.View, req *pb.SaidOfAgeRequest) (*pb.SaidOfAgeResponse, error) {
+func reportText(v *entity.View, req *pb.AgeReportTextRequest) (*pb.AgeReportTextResponse, error) {
 	if user.IsErased(v) { // The row may be there for some more seconds.
-		return &pb.SaidOfAgeResponse{}, nil
+		return &pb.AgeReportTextResponse{}, nil
 	}
 	r, _ := reports.Get(v, pb.AgeReportKey{User: req.About})
-	return &pb.SaidOfAgeResponse{Reason: r.GetReason()}, nil
+	return &pb.AgeReportTextResponse{Reason: r.GetReason()}, nil
 }
 
 // declared returns a copy of what is known about the age of a user, which may be nothing.

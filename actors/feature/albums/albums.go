@@ -198,7 +198,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 // drop deletes the albums in a range. Their items follow in other Steps, and nobody sees them meanwhile.
 func drop(tx *entity.Tx, from, through uint64) {
 	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
-	removalRequests.DeleteRange(tx, pb.RemovalPleaKey{Seq: from}, pb.RemovalPleaKey{Seq: through + 1})
+	removalRequests.DeleteRange(tx, pb.RemovalRequestKey{Seq: from}, pb.RemovalRequestKey{Seq: through + 1})
 	tx.Continue(&pb.ClearAlbumsRequest{From: from, Through: through})
 }
 
@@ -226,7 +226,7 @@ func check(v *entity.View, report func(sentence string)) {
 			report(fmt.Sprintf("album %d has no post", key.Seq))
 		}
 		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
-			if item.Id > row.LastId || entry.Hidden && entry.PleadedAt == 0 {
+			if item.Id > row.LastId || entry.Hidden && entry.RemovalRequestedAt == 0 {
 				report(fmt.Sprintf("item %d of album %d has an id that was not given, or is hidden without a removal request", item.Id, key.Seq))
 			}
 		}

@@ -213,13 +213,13 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 			return nil, entity.Errorf(entity.Denied, "only whoever has added an item, the maker of the album and moderators can remove it; you can ask them to")
 		}
 		if !a.isCreator() {
-			conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
+			conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
 		}
 	}
-	if !theirs || entry.PleadedAt != 0 {
+	if !theirs || entry.RemovalRequestedAt != 0 {
 		banFile(tx, key, entry)
 	}
-	removeItem(tx, key, entry, pb.RemovalPlea_REMOVED)
+	removeItem(tx, key, entry, pb.RemovalRequest_REMOVED)
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
 
@@ -228,7 +228,7 @@ func beforeRemoveReported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
 		banFile(tx, key, entry)
-		removeItem(tx, key, entry, pb.RemovalPlea_REMOVED)
+		removeItem(tx, key, entry, pb.RemovalRequest_REMOVED)
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 }
 
 // removeItem deletes an item, and ends the removal requests about it.
-func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
+func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalRequest_State) {
 	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
 	resolveRequests(tx, key, state)
 }
@@ -277,7 +277,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 		}
 		if last = key; entry.By == req.Member {
 			refs, removed = append(refs, deleteEntry(tx, key, entry)...), removed+1
-			closeRequests(tx, key, pb.RemovalPlea_REMOVED)
+			closeRequests(tx, key, pb.RemovalRequest_REMOVED)
 		}
 	}
 	if removed > 0 {
@@ -290,8 +290,8 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 // deleteEntry deletes an item, and returns the files that it has used.
 func deleteEntry(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) []string {
 	conversation.AlbumEntries.Delete(tx, key)
-	if entry.PleadedAt != 0 {
-		tx.CancelTimer(key.AppendTo(nil), &pb.PleasLapseRequest{})
+	if entry.RemovalRequestedAt != 0 {
+		tx.CancelTimer(key.AppendTo(nil), &pb.ExpireRemovalRequestsRequest{})
 	}
 	return files(entry)
 }

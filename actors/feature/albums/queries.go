@@ -91,8 +91,8 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	all, others := a.rows(v), a.SeesOthers()
 	var shown []item
 	for _, one := range slices.Backward(all) {
-		if one.PleadedAt != 0 && a.canResolve(one.AlbumEntry) {
-			view.Pleaded++
+		if one.RemovalRequestedAt != 0 && a.canResolve(one.AlbumEntry) {
+			view.PendingRemoval++
 		}
 		switch {
 		case one.Hidden || !others && !a.IsUploader(one.AlbumEntry):
@@ -109,9 +109,9 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 		}
 	}
 	looked = len(all) + previewAmong
-	for key, request := range removalRequests.Scan(v, pb.RemovalPleaBySeq(a.post.Seq)) {
+	for key, request := range removalRequests.Scan(v, pb.RemovalRequestBySeq(a.post.Seq)) {
 		if looked++; request.UserId == v.Caller().User {
-			view.Pleas = append(view.Pleas, outcome(key.Id, request, all))
+			view.RemovalRequests = append(view.RemovalRequests, outcome(key.Id, request, all))
 		}
 	}
 	return view, looked
@@ -129,7 +129,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	resp, bytes := &pb.AlbumItemsResponse{}, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after}) {
 		more := a.reader.QueryCount() < maxVisibilityChecks
-		if req.Pleaded && (entry.PleadedAt == 0 || !a.canResolve(entry)) || more && !a.Sees(entry) {
+		if req.PendingRemoval && (entry.RemovalRequestedAt == 0 || !a.canResolve(entry)) || more && !a.Sees(entry) {
 			continue
 		}
 		if !more || len(resp.Items) == limit || bytes > entity.MaxPageBytes/2 {
@@ -147,8 +147,8 @@ func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
 	view := &pb.AlbumItemView{
 		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),
 	}
-	if one.PleadedAt != 0 && a.canResolve(one.AlbumEntry) {
-		view.PleadedUntil, view.Hidden = v.CorrectedTime(one.PleadedAt).Add(removalRequestTimeout.Of(v)).UnixMilli(), one.Hidden
+	if one.RemovalRequestedAt != 0 && a.canResolve(one.AlbumEntry) {
+		view.RemovalDeadline, view.Hidden = v.CorrectedTime(one.RemovalRequestedAt).Add(removalRequestTimeout.Of(v)).UnixMilli(), one.Hidden
 	}
 	return view
 }

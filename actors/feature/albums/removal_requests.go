@@ -15,7 +15,7 @@ import (
 // Nobody can check who is in an image, and anybody can make accounts. So a removal request is believed at once, but only a few
 // of them: the others wait for a person to decide.
 
-var removalRequestTimeout = policy.NewDuration("plea_wait", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
+var removalRequestTimeout = policy.NewDuration("removal_request_timeout", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
 	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (
@@ -29,15 +29,15 @@ const (
 	maxRemovalRequests = 300
 )
 
-var removalRequests = entity.TableBy[pb.RemovalPleaKey]()
+var removalRequests = entity.TableBy[pb.RemovalRequestKey]()
 
-func requestRemoval(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
+func requestRemoval(tx *entity.Tx, req *pb.RequestRemovalRequest) (*pb.RequestRemovalResponse, error) {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	a, entry, err := findItem(tx, key)
 	if err != nil {
 		return nil, err
 	}
-	mine := pb.RemovalPleaKey{Seq: key.Seq, Id: key.Id, User: tx.Caller().Number}
+	mine := pb.RemovalRequestKey{Seq: key.Seq, Id: key.Id, User: tx.Caller().Number}
 	switch {
 	case a.mayRemove(entry):
 		return nil, entity.Errorf(entity.Invalid, "you can remove this item yourself")
@@ -48,28 +48,28 @@ func requestRemoval(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, err
 	if err != nil {
 		return nil, err
 	}
-	request := &pb.RemovalPlea{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
+	request := &pb.RemovalRequest{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
 	removalRequests.Put(tx, mine, request)
-	tx.Tell(tx.Caller().Ref(), &pb.PleadedRequest{ConversationId: tx.Self().ID})
-	if hides || entry.PleadedAt == 0 { // Whoever answers has the whole time to do so.
+	tx.Tell(tx.Caller().Ref(), &pb.NoteRemovalRequestRequest{ConversationId: tx.Self().ID})
+	if hides || entry.RemovalRequestedAt == 0 { // Whoever answers has the whole time to do so.
 		entry = entry.CloneVT()
-		entry.PleadedAt, entry.Hidden = request.At, hides
+		entry.RemovalRequestedAt, entry.Hidden = request.At, hides
 		conversation.AlbumEntries.Put(tx, key, entry)
-		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(removalRequestTimeout.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(removalRequestTimeout.Of(tx)), &pb.ExpireRemovalRequestsRequest{Seq: key.Seq, ItemId: key.Id})
 		for _, id := range a.resolvers(tx, entry) {
-			notify(tx, id, key.Seq, pb.PostNotice_PLEADED)
+			notify(tx, id, key.Seq, pb.PostNotice_REMOVAL_REQUESTED)
 		}
 		tx.EmitAnonymous(&pb.AlbumChanged{Seq: key.Seq})
 	}
-	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: request.At, Hidden: hides}}, nil
+	return &pb.RequestRemovalResponse{RemovalRequest: &pb.OwnRemovalRequest{ItemId: key.Id, At: request.At, Hidden: hides}}, nil
 }
 
 // hidesImmediately reports whether one more removal request of the caller hides its item.
 func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	all, theirs, hid := 0, 0, 0
-	for key, request := range removalRequests.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
+	for key, request := range removalRequests.Scan(tx, pb.RemovalRequestBySeq(a.post.Seq)) {
 		if all++; key.User == tx.Caller().Number {
-			if theirs++; request.Hid && request.State != pb.RemovalPlea_REMOVED {
+			if theirs++; request.Hid && request.State != pb.RemovalRequest_REMOVED {
 				hid++
 			}
 		}
@@ -95,17 +95,17 @@ func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, erro
 // evictRequest deletes a removal request of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
 // a few accounts cannot use up an album. A removal request that has hidden something stays, because it counts against maxHiddenPerRequester.
 func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
-	var spare []pb.RemovalPleaKey
+	var spare []pb.RemovalRequestKey
 	of := map[uint64]int{}
-	for key, request := range removalRequests.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
-		if of[key.User]++; !request.Hid || request.State == pb.RemovalPlea_REMOVED {
+	for key, request := range removalRequests.Scan(tx, pb.RemovalRequestBySeq(a.post.Seq)) {
+		if of[key.User]++; !request.Hid || request.State == pb.RemovalRequest_REMOVED {
 			spare = append(spare, key)
 		}
 	}
 	if len(spare) == 0 {
 		return false
 	}
-	goes := slices.MaxFunc(spare, func(x, y pb.RemovalPleaKey) int { return of[x.User] - of[y.User] })
+	goes := slices.MaxFunc(spare, func(x, y pb.RemovalRequestKey) int { return of[x.User] - of[y.User] })
 	if of[goes.User] <= ofCaller+1 {
 		return false
 	}
@@ -147,15 +147,15 @@ func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
 }
 
 // noteRemovalRequest runs on whoever has requested the removal, who need not be a member.
-func noteRemovalRequest(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error) {
+func noteRemovalRequest(tx *entity.Tx, req *pb.NoteRemovalRequestRequest) (*pb.NoteRemovalRequestResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
-	return &pb.PleadedResponse{}, nil
+	return &pb.NoteRemovalRequestResponse{}, nil
 }
 
-func declineRemoval(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemResponse, error) {
+func declineRemoval(tx *entity.Tx, req *pb.DeclineRemovalRequest) (*pb.DeclineRemovalResponse, error) {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	a, entry, err := findItem(tx, key)
 	switch {
@@ -163,71 +163,71 @@ func declineRemoval(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumI
 		return nil, err
 	case !a.canResolve(entry):
 		return nil, entity.Errorf(entity.Denied, "only whoever has added an item and moderators can decide to keep it")
-	case entry.PleadedAt != 0:
-		tx.CancelTimer(key.AppendTo(nil), &pb.PleasLapseRequest{})
+	case entry.RemovalRequestedAt != 0:
+		tx.CancelTimer(key.AppendTo(nil), &pb.ExpireRemovalRequestsRequest{})
 		unhide(tx, key)
-		resolveRequests(tx, key, pb.RemovalPlea_KEPT)
+		resolveRequests(tx, key, pb.RemovalRequest_KEPT)
 	}
-	return &pb.KeepAlbumItemResponse{}, nil
+	return &pb.DeclineRemovalResponse{}, nil
 }
 
 func unhide(tx *entity.Tx, key pb.AlbumEntryKey) {
 	entry := conversation.AlbumEntries.Edit(tx, key)
-	entry.PleadedAt, entry.Hidden = 0, false
+	entry.RemovalRequestedAt, entry.Hidden = 0, false
 	conversation.AlbumEntries.Put(tx, key, entry)
 }
 
 // resolveRequests ends the removal requests about an item that has changed, and tells everybody.
-func resolveRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+func resolveRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalRequest_State) {
 	closeRequests(tx, item, state)
 	tx.EmitAnonymous(&pb.AlbumChanged{Seq: item.Seq})
 }
 
-func closeRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+func closeRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalRequest_State) {
 	for key, request := range requestsFor(tx, item) {
-		if request.State == pb.RemovalPlea_WAITING {
+		if request.State == pb.RemovalRequest_WAITING {
 			request = request.CloneVT()
 			request.State = state
 			removalRequests.Put(tx, key, request)
-			notify(tx, request.UserId, item.Seq, pb.PostNotice_PLEA_ANSWERED)
+			notify(tx, request.UserId, item.Seq, pb.PostNotice_REMOVAL_DECIDED)
 		}
 	}
 }
 
-func requestsFor(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalPleaKey, *pb.RemovalPlea] {
-	return removalRequests.ScanRange(v, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id}, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id + 1})
+func requestsFor(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalRequestKey, *pb.RemovalRequest] {
+	return removalRequests.ScanRange(v, pb.RemovalRequestKey{Seq: item.Seq, Id: item.Id}, pb.RemovalRequestKey{Seq: item.Seq, Id: item.Id + 1})
 }
 
-func expireRemovalRequests(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, error) {
+func expireRemovalRequests(tx *entity.Tx, req *pb.ExpireRemovalRequestsRequest) (*pb.ExpireRemovalRequestsResponse, error) {
 	key, album := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, pb.AlbumSettingsKey{Seq: req.Seq}
 	entry, ok := conversation.AlbumEntries.Get(tx, key)
-	switch end := tx.CorrectedTime(entry.GetPleadedAt()).Add(removalRequestTimeout.Of(tx)); {
-	case !albums.Has(tx, album) || ok && entry.PleadedAt == 0:
+	switch end := tx.CorrectedTime(entry.GetRemovalRequestedAt()).Add(removalRequestTimeout.Of(tx)); {
+	case !albums.Has(tx, album) || ok && entry.RemovalRequestedAt == 0:
 	case !ok: // Whoever has added it was erased.
-		resolveRequests(tx, key, pb.RemovalPlea_REMOVED)
-	case end.After(tx.Now()) && entry.PleadedAt <= tx.Now().UnixMilli(): // The timer has run early.
+		resolveRequests(tx, key, pb.RemovalRequest_REMOVED)
+	case end.After(tx.Now()) && entry.RemovalRequestedAt <= tx.Now().UnixMilli(): // The timer has run early.
 		tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 	case entry.Hidden:
 		row := albums.Edit(tx, album)
 		row.Lapsed = append(row.Lapsed, entry.By)
 		albums.Put(tx, album, row)
 		banFile(tx, key, entry)
-		removeItem(tx, key, entry, pb.RemovalPlea_LAPSED)
+		removeItem(tx, key, entry, pb.RemovalRequest_LAPSED)
 	default:
 		unhide(tx, key)
-		resolveRequests(tx, key, pb.RemovalPlea_UNANSWERED)
+		resolveRequests(tx, key, pb.RemovalRequest_UNANSWERED)
 	}
-	return &pb.PleasLapseResponse{}, nil
+	return &pb.ExpireRemovalRequestsResponse{}, nil
 }
 
 // outcome returns a removal request for the person who has made it. The item may have gone in another way since.
-func outcome(id uint64, request *pb.RemovalPlea, all []item) *pb.OwnPlea {
-	own := &pb.OwnPlea{ItemId: id, State: request.State, At: request.At}
+func outcome(id uint64, request *pb.RemovalRequest, all []item) *pb.OwnRemovalRequest {
+	own := &pb.OwnRemovalRequest{ItemId: id, State: request.State, At: request.At}
 	switch i := slices.IndexFunc(all, func(one item) bool { return one.id == id }); {
 	case i >= 0:
-		own.Hidden = request.State == pb.RemovalPlea_WAITING && all[i].Hidden
-	case request.State != pb.RemovalPlea_LAPSED:
-		own.State = pb.RemovalPlea_REMOVED
+		own.Hidden = request.State == pb.RemovalRequest_WAITING && all[i].Hidden
+	case request.State != pb.RemovalRequest_LAPSED:
+		own.State = pb.RemovalRequest_REMOVED
 	}
 	return own
 }

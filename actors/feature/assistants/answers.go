@@ -62,7 +62,7 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 	}
 	if a.Length > 0 {
 		parts.DeleteAll(tx, pb.AnswerPartBySeq(req.Question))
-		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt + 1}) })
+		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt + 1}) })
 	}
 	a.Attempt, a.Length, a.Bytes, a.LastPart, a.GrownAt = a.Attempt+1, 0, 0, 0, tx.Now().UnixMilli()
 	openAnswers.Put(tx, key, a)
@@ -113,7 +113,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 			if !mayWrite(tx, a, last.GetText()+piece) {
 				ending = pb.Generated_BLOCKED
 			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
-				tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
+				tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
 			}
 		})
 		appendChunk(tx, req.Question, a, piece)
@@ -158,17 +158,17 @@ func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, err
 	return &pb.StopAnswerResponse{Seq: end(tx, req.Question, pb.Generated_STOPPED)}, nil
 }
 
-func abort(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error) {
+func abort(tx *entity.Tx, req *pb.AbortAnswerRequest) (*pb.AbortAnswerResponse, error) {
 	if checkOpen(tx, req.Question) {
 		end(tx, req.Question, pb.Generated_WITHDRAWN)
 	}
-	return &pb.CutAnswerResponse{}, nil
+	return &pb.AbortAnswerResponse{}, nil
 }
 
 // retryStalled makes an answer end whatever happens to the consumer: after a crash, it gets the question again.
-func retryStalled(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
+func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledResponse, error) {
 	if !checkOpen(tx, req.Question) {
-		return &pb.NudgeAnswerResponse{}, nil
+		return &pb.RetryStalledResponse{}, nil
 	}
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
 	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been ahead.
@@ -181,10 +181,10 @@ func retryStalled(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerRes
 	case grows:
 		scheduleRetry(tx, req.Question)
 	default:
-		tx.EmitAnonymous(&pb.AnswerAwaited{Question: req.Question, Assistant: a.Assistant})
+		tx.EmitAnonymous(&pb.AnswerPending{Question: req.Question, Assistant: a.Assistant})
 		scheduleRetry(tx, req.Question)
 	}
-	return &pb.NudgeAnswerResponse{}, nil
+	return &pb.RetryStalledResponse{}, nil
 }
 
 func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_FAILED }
@@ -247,7 +247,7 @@ func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
 
 func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generated_Ending) *pb.Generated {
 	switch ending {
-	case pb.Generated_SELF_HARM, pb.Generated_NOT_AGREED, pb.Generated_NONE_LEFT, pb.Generated_BUSY:
+	case pb.Generated_SELF_HARM, pb.Generated_NO_CONSENT, pb.Generated_QUOTA_EXCEEDED, pb.Generated_BUSY:
 		if conversation.Of(tx).Type == pb.Conversation_GROUP {
 			ending = pb.Generated_REFUSED
 		}
@@ -262,7 +262,7 @@ func closeAnswer(tx *entity.Tx, question, answer uint64) {
 		openAnswers.Delete(tx, key)
 	}
 	forget(tx, question)
-	tx.CancelTimer(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.RetryStalledRequest{})
 	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})
 }
 
@@ -279,9 +279,9 @@ func fallbackText(ending pb.Generated_Ending) string {
 		return "Answers cannot be checked at the moment. Please ask again later."
 	case pb.Generated_WITHDRAWN:
 		return "This answer was ended, because a permission was taken back."
-	case pb.Generated_NOT_AGREED:
+	case pb.Generated_NO_CONSENT:
 		return "Your question was not sent to the model, because you have not agreed to that yet."
-	case pb.Generated_NONE_LEFT:
+	case pb.Generated_QUOTA_EXCEEDED:
 		return "You have used up your questions for now."
 	case pb.Generated_BUSY:
 		return "Too many of your questions are open. Please ask again when they are answered."

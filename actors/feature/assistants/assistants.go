@@ -22,7 +22,7 @@ import (
 // Feature is the feature of assistants.
 var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{
-		Name: "assistants", Events: []proto.Message{&pb.AnswerAwaited{}, &pb.AnswerEnded{}}, Concurrent: true,
+		Name: "assistants", Events: []proto.Message{&pb.AnswerPending{}, &pb.AnswerEnded{}}, Concurrent: true,
 	}),
 	entity.Query(list),
 
@@ -83,7 +83,7 @@ var (
 		About:    "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
 	minorQuestionsPerDay = policy.NewInt("assistant_questions_per_day_of_minors", 20, policy.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
 		About: "is the same for minors, if it is less; 0: they cannot ask."})
-	recordTTL = policy.NewDuration("assistant_record_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 1094 * day,
+	recordTTL = policy.NewDuration("assistant_record_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 1094 * day,
 		Profiles: map[string]time.Duration{"baba": 89 * day},
 		About:    "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
 )

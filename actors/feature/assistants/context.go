@@ -32,7 +32,7 @@ type visibleMessage struct {
 }
 
 // history leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
-func history(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
+func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHistoryResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
@@ -44,8 +44,8 @@ func history(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 		return nil, entity.Errorf(entity.NotFound, "there is no message %d", req.Question)
 	}
 	egress := conversation.NewEgressFilter(v)
-	resp := &pb.TalkResponse{
-		Question: egress.RedactedText(question.Content), Fleeting: egress.CheckRetention(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
+	resp := &pb.AssistantHistoryResponse{
+		Question: egress.RedactedText(question.Content), Ephemeral: egress.CheckRetention(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
 	}
 	if conversation.Of(v).Type == pb.Conversation_GROUP {
 		resp.ReplyTo = question.ReplyTo
@@ -69,7 +69,7 @@ func history(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 }
 
 // turns pairs the answers among some messages, which come the latest first, with their questions.
-func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMessage) (all []*pb.TalkTurn) {
+func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMessage) (all []*pb.HistoryTurn) {
 	room := maxTalkBytes
 	for _, answer := range talked {
 		label := answer.sent.Generated
@@ -78,7 +78,7 @@ func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMe
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
-		turn := &pb.TalkTurn{
+		turn := &pb.HistoryTurn{
 			Question: egress.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
 			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: r.GetAuthors(),
 		}
@@ -111,7 +111,7 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	case conversation.IsThread(v):
 		found, looked := latest(v, below, req.Since, maxComments)
 		resp.Partial = looked > maxComments
-		resp.Effort = uint32(looked + addPassages(v, me, req, found, resp))
+		resp.Cost = uint32(looked + addPassages(v, me, req, found, resp))
 	default:
 		most := max(defaultScanned, budgetOf(req).messages)
 		found, looked := latest(v, below, req.Since, most)
@@ -129,7 +129,7 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 type replyBudget struct{ messages, bytes int }
 
 func budgetOf(req *pb.ReadPassagesRequest) replyBudget {
-	return replyBudget{int(min(cmp.Or(req.Most, defaultScanned), maxScanned)), int(min(cmp.Or(req.Bytes, defaultReadBytes), maxReadBytes))}
+	return replyBudget{int(min(cmp.Or(req.Max, defaultScanned), maxScanned)), int(min(cmp.Or(req.Bytes, defaultReadBytes), maxReadBytes))}
 }
 
 // take reports whether there was room for one more text.
@@ -180,7 +180,7 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 	g, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	for i, d := range g.GetDates() {
 		if len(dates) < maxDates && (d.EndsAt > v.Now().UnixMilli() || i == len(g.Dates)-1) {
-			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, CalledOff: conversation.IsDateCancelled(v, d)})
+			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, Cancelled: conversation.IsDateCancelled(v, d)})
 		}
 	}
 	return dates, g.GetZone()
@@ -209,7 +209,7 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		one := req.CloneVT()
 		one.ConversationId, one.Comments = v.ThreadNumber(v.Self().ID, key.Seq), false
 		read, _ := entity.Ask[*pb.ReadPassagesResponse](v, one) // A damaged thread hides no other one.
-		threads, effort = threads+1, effort+read.GetEffort()
+		threads, effort = threads+1, effort+read.GetCost()
 		resp.LeftOut, resp.Partial = resp.LeftOut+read.GetLeftOut(), resp.Partial || read.GetPartial()
 		for _, p := range slices.Backward(read.GetPassages()) {
 			p = p.CloneVT()
@@ -305,10 +305,10 @@ func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResp
 		return &pb.AllowsShowingResponse{Yes: true, FirstName: a.Name}, nil
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}
-	if !other.Acquainted && user.AudienceOf(v, pb.Act_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // Few choose that, so this saves a row.
+	if !other.Acquainted && user.AudienceOf(v, pb.PrivacyAction_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // Few choose that, so this saves a row.
 		other.Acquainted = user.HasDirect(v, other.Caller)
 	}
-	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, other, pb.Act_SHOW_TO_ASSISTANT).Allowed {
+	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, other, pb.PrivacyAction_SHOW_TO_ASSISTANT).Allowed {
 		return &pb.AllowsShowingResponse{}, nil
 	}
 	profile, _ := user.Profiles.Get(v)

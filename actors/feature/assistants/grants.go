@@ -152,7 +152,7 @@ func abortAnswers(tx *entity.Tx, which func(*pb.OpenQuestion) bool) bool {
 		q.Grants, q.Withdrawn = nil, true
 		openQuestions.Put(tx, key, q)
 		if q.ConversationId != 0 {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, q.ConversationId), &pb.CutAnswerRequest{Question: q.Question})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, q.ConversationId), &pb.AbortAnswerRequest{Question: q.Question})
 		}
 	}
 	return len(keys) > 0

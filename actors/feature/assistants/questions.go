@@ -40,7 +40,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	}
 	question, now := tx.Head().Message, tx.Now().UnixMilli()
 	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
-	tx.EmitAnonymous(&pb.AnswerAwaited{Question: question, Assistant: assistant})
+	tx.EmitAnonymous(&pb.AnswerPending{Question: question, Assistant: assistant})
 	scheduleRetry(tx, question)
 	return nil
 }
@@ -94,7 +94,7 @@ func requireRoom(tx *entity.Tx, me *pb.Member) error {
 }
 
 func scheduleRetry(tx *entity.Tx, question uint64) {
-	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(retryInterval), &pb.NudgeAnswerRequest{Question: question})
+	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(retryInterval), &pb.RetryStalledRequest{Question: question})
 }
 
 // retryInterval is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
@@ -155,13 +155,13 @@ func forget(tx *entity.Tx, seq uint64) {
 }
 
 // listOpenAnswers leaves out nothing that a member does not get anyway: pieces go to all of them, like the message in the end.
-func listOpenAnswers(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, error) {
+func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.AnsweringResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.OpenAnswersResponse{}, v.ReadScope(v.Caller())
 	for key, a := range openAnswers.Scan(v, nil) {
-		item := &pb.AnsweringItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
+		item := &pb.OpenAnswerItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
 		if scope.Allows(key.Seq) {
 			item.Asker = conversation.Name(v, a.Asker)
 		}

@@ -42,7 +42,7 @@ func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
 // depersonalize takes from a receipt what it says about the asker, or about what people have decided about them.
 func depersonalize(r *pb.AnswerReceipt) {
 	r.LeftOut = 0
-	r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_MINORITY })
+	r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_IS_MINOR })
 }
 
 // hideSources empties the sources that the answer does not cite and that the caller has not written. The gaps in a whole list

@@ -23,7 +23,7 @@ const (
 
 var (
 	openQuestions  = entity.TableBy[pb.OpenQuestionKey]()
-	questionCounts = entity.OneRow[pb.AskedQuestions]()
+	questionCounts = entity.OneRow[pb.QuestionQuota]()
 	uses           = entity.TableBy[pb.AssistantUseKey]()
 	useTexts       = entity.TableBy[pb.UseTextsKey]()
 	kept           = entity.TableBy[pb.KeptQuestionKey]()
@@ -47,18 +47,18 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
 			} else if !user.Consented(tx, askPurpose) { // The server has started again, with another provider.
-				resp.Refusal = pb.Generated_NOT_AGREED
+				resp.Refusal = pb.Generated_NO_CONSENT
 			}
 			return resp, nil
 		}
 	}
 	switch {
 	case !user.Consented(tx, askPurpose):
-		resp.Refusal = pb.Generated_NOT_AGREED
+		resp.Refusal = pb.Generated_NO_CONSENT
 	case user.IsSuspended(tx):
 		resp.Refusal = pb.Generated_REFUSED
 	case questionsLeft(tx) == 0:
-		resp.Refusal = pb.Generated_NONE_LEFT
+		resp.Refusal = pb.Generated_QUOTA_EXCEEDED
 	case earlier >= maxAsked:
 		resp.Refusal = pb.Generated_BUSY
 	default:
@@ -158,16 +158,16 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improvePurpose) && !user.IsMinor(v) }
 
 // recordOutcome keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
-func recordOutcome(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
+func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
 	key := useKey(req.Use)
 	q, ok := openQuestions.Get(tx, pb.OpenQuestionKey{Number: req.Use})
 	if !ok {
-		return &pb.SettleQuestionResponse{}, nil
+		return &pb.RecordOutcomeResponse{}, nil
 	}
 	openQuestions.Delete(tx, pb.OpenQuestionKey{Number: req.Use})
 	begun, ok := uses.Get(tx, key)
 	if !ok || req.Outcome == nil {
-		return &pb.SettleQuestionResponse{}, nil
+		return &pb.RecordOutcomeResponse{}, nil
 	}
 	use := req.Outcome.CloneVT()
 	use.At, use.Assistant, use.Model, use.ByApi, use.Scopes = begun.At, begun.Assistant, begun.Model, begun.ByApi, begun.Scopes
@@ -181,7 +181,7 @@ func recordOutcome(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQues
 			Question: entity.Truncate(req.Texts.Question, maxKeptBytes), Answer: entity.Truncate(req.Texts.Answer, maxKeptBytes),
 		})
 	}
-	return &pb.SettleQuestionResponse{}, nil
+	return &pb.RecordOutcomeResponse{}, nil
 }
 
 func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTextsResponse, error) {
@@ -203,19 +203,19 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 }
 
 // isQuestionOpen tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
-func isQuestionOpen(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
+func isQuestionOpen(v *entity.View, req *pb.IsQuestionOpenRequest) (*pb.IsQuestionOpenResponse, error) {
 	q, ok := openQuestions.Get(v, pb.OpenQuestionKey{Number: req.Use})
-	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
+	return &pb.IsQuestionOpenResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
 }
 
-func listUsage(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
+func listUsage(v *entity.View, req *pb.ListUsageRequest) (*pb.ListUsageResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
 	return pageOfUses(v, req.Cursor, req.Limit)
 }
 
-func audit(tx *entity.Tx, req *pb.AuditUsesRequest) (*pb.ListUsesResponse, error) {
+func audit(tx *entity.Tx, req *pb.AuditUsageRequest) (*pb.ListUsageResponse, error) {
 	if err := user.RequireKnown(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func audit(tx *entity.Tx, req *pb.AuditUsesRequest) (*pb.ListUsesResponse, error
 	return pageOfUses(tx, req.Cursor, req.Limit)
 }
 
-func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsesResponse, error) {
+func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsageResponse, error) {
 	last, items, err := entity.ParsePage(v, cursor, limit)
 	if err != nil {
 		return nil, err
@@ -232,7 +232,7 @@ func pageOfUses(v entity.Viewer, cursor string, limit uint32) (*pb.ListUsesRespo
 	if last != 0 {
 		before = useKey(last)
 	}
-	resp := &pb.ListUsesResponse{}
+	resp := &pb.ListUsageResponse{}
 	resp.Uses, resp.Cursor = entity.TakePage(func(yield func(pb.AssistantUseKey, *pb.UseItem) bool) {
 		for key, use := range uses.ScanBefore(v, before) {
 			if texts, _ := useTexts.Get(v, pb.UseTextsKey(key)); !yield(key, &pb.UseItem{Use: use, Texts: texts}) {

@@ -25,7 +25,7 @@ var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 	entity.Command(deleteBrowsed),
 }}
 
-var _ = policy.NewDuration("browsing_life", 90*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
+var _ = policy.NewDuration("browsing_ttl", 90*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a post or a tribe in the list of what they have looked at. 90 d."})
 
 // Each list is returned whole, so it must fit into a frame.
@@ -37,7 +37,7 @@ const (
 
 var (
 	favourites = entity.TableBy[pb.FavouriteKey]()
-	browsed    = entity.TableBy[pb.BrowsedKey]()
+	browsed    = entity.TableBy[pb.BrowsingRecordKey]()
 	paused     = entity.OneRow[pb.BrowsingPaused]()
 )
 
@@ -80,7 +80,7 @@ func listFavourites(v *entity.View, _ *pb.ListFavouritesRequest) (*pb.ListFavour
 }
 
 // record emits no event, and has no request id: both would outlast the record when the person deletes it.
-func record(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse, error) {
+func record(tx *entity.Tx, req *pb.RecordBrowsingRequest) (*pb.RecordBrowsingResponse, error) {
 	if err := requireOwn(tx, req.ConversationId); err != nil {
 		return nil, err
 	}
@@ -88,16 +88,16 @@ func record(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse,
 		return nil, entity.Errorf(entity.Invalid, "seq must be the seq of a post, or 0")
 	}
 	if paused.Has(tx) {
-		return &pb.NoteBrowsedResponse{}, nil
+		return &pb.RecordBrowsingResponse{}, nil
 	}
-	key := pb.BrowsedKey{Conversation: req.ConversationId, Post: req.Seq}
+	key := pb.BrowsingRecordKey{Conversation: req.ConversationId, Post: req.Seq}
 	if !browsed.Has(tx, key) {
 		for _, oldest := range user.KeysBeyondLatest(browsed.Scan(tx, nil), maxBrowsed-1) {
 			browsed.Delete(tx, oldest)
 		}
 	}
-	browsed.Put(tx, key, &pb.Browsed{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
-	return &pb.NoteBrowsedResponse{}, nil
+	browsed.Put(tx, key, &pb.BrowsingRecord{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
+	return &pb.RecordBrowsingResponse{}, nil
 }
 
 func listBrowsed(v *entity.View, _ *pb.ListBrowsedRequest) (*pb.ListBrowsedResponse, error) {
@@ -125,7 +125,7 @@ func deleteBrowsed(tx *entity.Tx, req *pb.DeleteBrowsedRequest) (*pb.DeleteBrows
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if key := (pb.BrowsedKey{Conversation: req.ConversationId, Post: req.Seq}); req.All {
+	if key := (pb.BrowsingRecordKey{Conversation: req.ConversationId, Post: req.Seq}); req.All {
 		browsed.DeleteAll(tx, nil)
 	} else if browsed.Has(tx, key) {
 		browsed.Delete(tx, key)

@@ -82,7 +82,7 @@ func unreadDialogs(v *entity.View) (all []unreadDialog) {
 		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
 			continue
 		}
-		seen, _ := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: key.Conversation, Count: true}) // After an error nothing is unread.
+		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true}) // After an error nothing is unread.
 		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
 		case seen.GetMentions() > 0:
 			all = append(all, unreadDialog{key.Conversation, 2, seen.At})

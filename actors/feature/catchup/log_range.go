@@ -142,7 +142,7 @@ func (s *logRange) open(e *entity.Event) *message {
 func (s *logRange) hasBlocked(author string) bool {
 	yes, known := s.blocked[author]
 	if !known && author != "" && author != s.me.UserId {
-		said, err := entity.Ask[*pb.AvoidsResponse](s.v, &pb.AvoidsRequest{UserId: author})
+		said, err := entity.Ask[*pb.HasBlockedResponse](s.v, &pb.HasBlockedRequest{UserId: author})
 		yes = err != nil || said.Yes
 		s.blocked[author] = yes
 	}
@@ -173,7 +173,7 @@ func (s *logRange) examine(m *message) {
 	if g, _ := conversation.Meetups.Get(s.v, pb.MeetupKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
 		m.addReason(pb.Highlight_MEETUP)
 	}
-	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](s.v, &pb.GlanceAtThreadRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
+	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
 	m.replies += thread.GetTotal()
 }
 

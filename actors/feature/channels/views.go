@@ -16,7 +16,7 @@ import (
 // the changes of ranges of 256 seqs, and the third those of ranges of 256 such ranges. A
 // move writes two rows on each level on which a and b are in different ranges.
 var (
-	viewed  = entity.TableBy[pb.ViewedKey]()
+	viewed  = entity.TableBy[pb.ViewPositionKey]()
 	changes = entity.TableBy[pb.ViewChangeKey]()
 )
 
@@ -43,7 +43,7 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	if head := tx.Head().Seq; req.Seq > head {
 		return nil, entity.Errorf(entity.Invalid, "seq %d does not exist yet: the last event is %d", req.Seq, head)
 	}
-	key := pb.ViewedKey{Member: me.Number}
+	key := pb.ViewPositionKey{Member: me.Number}
 	before, _ := viewed.Get(tx, key)
 	from := max(before.GetSeq(), me.Since) // Posts from before they subscribed do not count.
 	if req.Seq <= from {
@@ -52,7 +52,7 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	if hides, err := conversation.HidesViews(tx, me); hides || err != nil {
 		return &pb.ViewResponse{}, err
 	}
-	viewed.Put(tx, key, &pb.Viewed{Seq: req.Seq})
+	viewed.Put(tx, key, &pb.ViewPosition{Seq: req.Seq})
 	move(tx, from, req.Seq)
 	return &pb.ViewResponse{}, nil
 }

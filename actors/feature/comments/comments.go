@@ -60,8 +60,8 @@ var (
 )
 
 // requireReader asks the tribe or page itself, because a thread that does not exist yet does not know it.
-func requireReader(v entity.Viewer, above, post uint64) (*pb.PostStandingResponse, error) {
-	said, err := entity.Ask[*pb.PostStandingResponse](v, &pb.PostStandingRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
+func requireReader(v entity.Viewer, above, post uint64) (*pb.PostAccessResponse, error) {
+	said, err := entity.Ask[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
 	if err == nil && (!said.Reads || conversation.Of(v).GetDissolvedAt() != 0) {
 		return nil, conversation.ErrPostNotFound()
 	}
@@ -74,17 +74,17 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 	}
 	switch info := conversation.Of(tx); {
 	case info == nil:
-		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, Under: req.ConversationId, Post: req.Seq})
+		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, ParentId: req.ConversationId, Post: req.Seq})
 		tx.EmitAnonymous(&pb.ThreadOpened{})
-		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadBegunRequest{Seq: req.Seq})
-	case info.Under != req.ConversationId || info.Post != req.Seq: // The probability is 1 in 2^52.
+		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadStartedRequest{Seq: req.Seq})
+	case info.ParentId != req.ConversationId || info.Post != req.Seq: // The probability is 1 in 2^52.
 		return nil, entity.Errorf(entity.Conflict, "this post cannot have comments: their number is already in use")
 	}
 	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, nil
 }
 
 // threadStarted runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
-func threadStarted(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
+func threadStarted(tx *entity.Tx, req *pb.ThreadStartedRequest) (*pb.ThreadStartedResponse, error) {
 	switch {
 	case !conversation.MessageExists(tx, req.Seq):
 		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
@@ -93,7 +93,7 @@ func threadStarted(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunRe
 	default:
 		discussed.Put(tx, pb.DiscussedPostKey{Seq: req.Seq}, &pb.DiscussedPost{})
 	}
-	return &pb.ThreadBegunResponse{}, nil
+	return &pb.ThreadStartedResponse{}, nil
 }
 
 func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
@@ -199,7 +199,7 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	thread := threads.Edit(tx)
 	if thread.Total++; thread.Total == 1 {
 		info := conversation.Of(tx)
-		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.ThreadBegunRequest{Seq: info.Post, Commented: true})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.ThreadStartedRequest{Seq: info.Post, Commented: true})
 	}
 	widened := uint32(math.MaxUint32) // The app writes for whoever will read the post.
 	if !tx.Caller().IsTenant() {
@@ -248,7 +248,7 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		withdraw(tx, gone.Seq)
 		unindexComment(tx, gone.Seq)
 		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.IsTell() && author != "" && author != tx.Caller().User {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
 		}
 	}
 	return nil
@@ -257,7 +257,7 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 // deleted runs on the tribe. Who reads its admin log need not read a post for fewer, so there is no entry then.
 func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedResponse, error) {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !conversation.IsRestrictedPost(tx, req.Seq) {
-		conversation.AuditFromChild(tx, &pb.AdminAct{What: pb.AdminAct_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})
+		conversation.AuditFromChild(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})
 	}
 	return &pb.CommentDeletedResponse{}, nil
 }

@@ -220,9 +220,9 @@ func show(v *entity.View, scope entity.ReadScope, seq uint64) *pb.CommentItem {
 	return item
 }
 
-func summary(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResponse, error) {
+func summary(v *entity.View, _ *pb.ThreadSummaryRequest) (*pb.ThreadSummaryResponse, error) {
 	thread, _ := threads.Get(v)
-	resp := &pb.GlanceAtThreadResponse{Total: thread.GetTotal()}
+	resp := &pb.ThreadSummaryResponse{Total: thread.GetTotal()}
 	if resp.Total == 0 {
 		return resp, nil
 	}

@@ -12,7 +12,7 @@ import (
 
 // Comments count as unread for nobody. Those whom one concerns get a notice instead, which is withdrawn when it is deleted.
 
-var noticed = entity.TableBy[pb.NoticedKey]()
+var noticed = entity.TableBy[pb.NoticeRecipientsKey]()
 
 const (
 	// maxMentioned bounds the people who hear that one text mentions them. 5, as in a large group.
@@ -38,7 +38,7 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 			members = append(members, m)
 		}
 	}
-	row := &pb.Noticed{}
+	row := &pb.NoticeRecipients{}
 	for _, m := range conversation.FilterReaders(tx, tx.Head().Message, members) {
 		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Seq: tx.Head().Message, Why: pb.PostNotice_MENTIONED})
 		row.Members = append(row.Members, m.Number)
@@ -50,13 +50,13 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, author string) {
 	info, me := conversation.Of(tx), tx.Caller().User
 	var all []*pb.NotifyOfPostRequest
-	var above []*pb.PostStandingRequest
-	var shown []*pb.PostShownRequest
+	var above []*pb.PostAccessRequest
+	var shown []*pb.MayReadPostRequest
 	add := func(id string, why pb.PostNotice_Why) {
 		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
-			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.Under, Seq: info.Post, Why: why, Comment: tx.Head().Message})
-			above = append(above, &pb.PostStandingRequest{ConversationId: info.Under, Seq: info.Post, UserId: id})
-			shown = append(shown, &pb.PostShownRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.ParentPostAccess(tx, me))})
+			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.ParentId, Seq: info.Post, Why: why, Comment: tx.Head().Message})
+			above = append(above, &pb.PostAccessRequest{ConversationId: info.ParentId, Seq: info.Post, UserId: id})
+			shown = append(shown, &pb.MayReadPostRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.ParentPostAccess(tx, me))})
 		}
 	}
 	for _, id := range mentionedIn(tx, sent) {
@@ -69,8 +69,8 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 		thread.NotifiedAt = tx.Now().UnixMilli()
 		add(author, pb.PostNotice_COMMENTED)
 	}
-	standings, row := entity.AskAll[*pb.PostStandingResponse](tx, above), &pb.Noticed{}
-	for i, said := range entity.AskAll[*pb.PostShownResponse](tx, shown) {
+	standings, row := entity.AskAll[*pb.PostAccessResponse](tx, above), &pb.NoticeRecipients{}
+	for i, said := range entity.AskAll[*pb.MayReadPostResponse](tx, shown) {
 		if said.Reply.GetYes() && standings[i].Reply.GetMember() {
 			conversation.Notify(tx, all[i])
 			row.Members = append(row.Members, standings[i].Reply.Number)
@@ -79,36 +79,36 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 	recordNotice(tx, row)
 }
 
-func recordNotice(tx *entity.Tx, row *pb.Noticed) {
+func recordNotice(tx *entity.Tx, row *pb.NoticeRecipients) {
 	if len(row.Members) > 0 {
-		noticed.Put(tx, pb.NoticedKey{Seq: tx.Head().Message}, row)
+		noticed.Put(tx, pb.NoticeRecipientsKey{Seq: tx.Head().Message}, row)
 	}
 }
 
 // withdraw takes back the notices of a post or a comment that is gone. Only the tribe or the page knows whose the numbers are.
 func withdraw(tx *entity.Tx, seq uint64) {
-	row, ok := noticed.Get(tx, pb.NoticedKey{Seq: seq})
+	row, ok := noticed.Get(tx, pb.NoticeRecipientsKey{Seq: seq})
 	if !ok {
 		return
 	}
-	noticed.Delete(tx, pb.NoticedKey{Seq: seq})
+	noticed.Delete(tx, pb.NoticeRecipientsKey{Seq: seq})
 	if info := conversation.Of(tx); conversation.IsThread(tx) {
-		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.RecallNoticesRequest{Seq: info.Post, Comment: seq, Members: row.Members})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.RetractNoticesRequest{Seq: info.Post, Comment: seq, Members: row.Members})
 	} else {
-		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: seq, Members: row.Members})
+		tellWithdrawn(tx, &pb.RetractNoticesRequest{Seq: seq, Members: row.Members})
 	}
 }
 
 // withdrawFromFormerReaders runs on the tribe or the page. It takes back the mentions in a post from those who can no longer read it.
 func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
-	key := pb.NoticedKey{Seq: seq}
+	key := pb.NoticeRecipientsKey{Seq: seq}
 	row, ok := noticed.Get(tx, key)
 	if !ok {
 		return
 	}
 	if former := formerReaders(tx, seq, row.Members); len(former) > 0 {
-		noticed.Put(tx, key, &pb.Noticed{Members: slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(former, number) })})
-		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: seq, Members: former})
+		noticed.Put(tx, key, &pb.NoticeRecipients{Members: slices.DeleteFunc(slices.Clone(row.Members), func(number uint32) bool { return slices.Contains(former, number) })})
+		tellWithdrawn(tx, &pb.RetractNoticesRequest{Seq: seq, Members: former})
 	}
 }
 
@@ -130,28 +130,28 @@ func formerReaders(tx *entity.Tx, seq uint64, numbers []uint32) []uint32 {
 func reviewNoticed(tx *entity.Tx) {
 	var members []uint32
 	looked := 0
-	for _, row := range noticed.ScanBefore(tx, pb.NoticedKey{Seq: math.MaxUint64}) {
+	for _, row := range noticed.ScanBefore(tx, pb.NoticeRecipientsKey{Seq: math.MaxUint64}) {
 		members = slices.Compact(slices.Sorted(slices.Values(append(members, row.Members...))))
 		if looked++; looked == reviewedAmong || len(members) >= maxReviewed {
 			break
 		}
 	}
 	if info := conversation.Of(tx); len(members) > 0 {
-		tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.RecallNoticesRequest{Seq: info.Post, Members: members})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.RetractNoticesRequest{Seq: info.Post, Members: members})
 	}
 }
 
 // retractNotices withdraws the notices of a comment. Without one it withdraws those of all comments, but only from who cannot read the post.
-func retractNotices(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
+func retractNotices(tx *entity.Tx, req *pb.RetractNoticesRequest) (*pb.RetractNoticesResponse, error) {
 	if req.Comment != 0 {
 		tellWithdrawn(tx, req)
 	} else if conversation.MessageExists(tx, req.Seq) && conversation.IsRestrictedPost(tx, req.Seq) {
-		tellWithdrawn(tx, &pb.RecallNoticesRequest{Seq: req.Seq, Members: formerReaders(tx, req.Seq, req.Members)})
+		tellWithdrawn(tx, &pb.RetractNoticesRequest{Seq: req.Seq, Members: formerReaders(tx, req.Seq, req.Members)})
 	}
-	return &pb.RecallNoticesResponse{}, nil
+	return &pb.RetractNoticesResponse{}, nil
 }
 
-func tellWithdrawn(tx *entity.Tx, gone *pb.RecallNoticesRequest) {
+func tellWithdrawn(tx *entity.Tx, gone *pb.RetractNoticesRequest) {
 	for _, number := range gone.Members {
 		if id := conversation.Name(tx, number); id != "" {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: id, Seq: gone.Seq, Comment: gone.Comment, Withdrawn: true})
@@ -162,16 +162,16 @@ func tellWithdrawn(tx *entity.Tx, gone *pb.RecallNoticesRequest) {
 // withdrawExpired does a page of the work at once, because most ranges have no notices.
 func withdrawExpired(tx *entity.Tx, from, through uint64) {
 	left := deleteBatch
-	for key := range noticed.ScanRange(tx, pb.NoticedKey{Seq: from}, pb.NoticedKey{Seq: through + 1}) {
+	for key := range noticed.ScanRange(tx, pb.NoticeRecipientsKey{Seq: from}, pb.NoticeRecipientsKey{Seq: through + 1}) {
 		if left--; left < 0 {
-			tx.Continue(&pb.RecallExpiredRequest{From: key.Seq, Through: through})
+			tx.Continue(&pb.RetractNoticesPageRequest{From: key.Seq, Through: through})
 			break
 		}
 		withdraw(tx, key.Seq)
 	}
 }
 
-func retractNoticesPage(tx *entity.Tx, req *pb.RecallExpiredRequest) (*pb.RecallExpiredResponse, error) {
+func retractNoticesPage(tx *entity.Tx, req *pb.RetractNoticesPageRequest) (*pb.RetractNoticesPageResponse, error) {
 	withdrawExpired(tx, req.From, req.Through)
-	return &pb.RecallExpiredResponse{}, nil
+	return &pb.RetractNoticesPageResponse{}, nil
 }

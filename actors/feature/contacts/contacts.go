@@ -103,7 +103,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 }
 
 // beforeForgetRelation removes somebody who was erased.
-func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	key := pb.SavedContactKey{User: req.User}
 	if !user.Contacts.Has(tx, key) {
 		return nil
@@ -117,7 +117,7 @@ func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 // unlink takes the id of somebody who is no contact any more out of the address book: no erasure would find it there.
 func unlink(tx *entity.Tx, who uint64) {
 	if book, _ := books.Get(tx); book.GetImported() > 0 {
-		tx.Continue(&pb.MissContactRequest{User: who})
+		tx.Continue(&pb.UnlinkContactRequest{User: who})
 	}
 }
 

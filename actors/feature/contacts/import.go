@@ -83,7 +83,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	}
 	books.Put(tx, book)
 	for page := range slices.Chunk(fresh, pageNumbers) {
-		tx.Continue(&pb.LookForNumbersRequest{Numbers: page})
+		tx.Continue(&pb.LookUpNumbersRequest{Numbers: page})
 	}
 	return &pb.ImportContactsResponse{}, nil
 }
@@ -111,8 +111,8 @@ func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 
 // lookUp looks for a page of numbers. Consent may have been withdrawn, and contacts may have been
 // forgotten, since it was told to.
-func lookUp(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersResponse, error) {
-	resp := &pb.LookForNumbersResponse{}
+func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersResponse, error) {
+	resp := &pb.LookUpNumbersResponse{}
 	if !user.Consented(tx, user.ImportContacts) {
 		return resp, nil
 	}
@@ -135,7 +135,7 @@ func lookUp(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRes
 		tx.Emit(&pb.ContactChanged{})
 	}
 	if next != "" {
-		tx.Continue(&pb.LookForNumbersRequest{After: next})
+		tx.Continue(&pb.LookUpNumbersRequest{After: next})
 	}
 	return resp, nil
 }
@@ -178,18 +178,18 @@ func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 
 // unlinkContact forgets who had a number, after they were erased or removed. The number finds nobody else: its next account may be
 // that of somebody who was blocked, or of a stranger.
-func unlinkContact(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
+func unlinkContact(tx *entity.Tx, req *pb.UnlinkContactRequest) (*pb.UnlinkContactResponse, error) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
 		if row.UserId != "" && tx.Person(row.UserId).Number == req.User {
 			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
 		}
 		if rows++; rows == pageRows {
-			tx.Continue(&pb.MissContactRequest{User: req.User, After: key.Number})
+			tx.Continue(&pb.UnlinkContactRequest{User: req.User, After: key.Number})
 			break
 		}
 	}
-	return &pb.MissContactResponse{}, nil
+	return &pb.UnlinkContactResponse{}, nil
 }
 
 // rename gives the name in the address book to somebody who was found, unless the user has given

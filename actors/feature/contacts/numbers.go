@@ -34,7 +34,7 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	book = book.CloneVT()
 	book.LookAt = tx.Now().Add(lookupInterval.Of(tx)).UnixMilli()
 	books.Put(tx, book)
-	tx.Continue(&pb.LookForNumbersRequest{})
+	tx.Continue(&pb.LookUpNumbersRequest{})
 	return nil
 }
 
@@ -57,11 +57,11 @@ func recordVerifiedNumber(tx *entity.Tx, number string, issued int64) {
 	account, _ := user.Accounts.Get(tx)
 	me := cmp.Or(account.GetUserId(), tx.Caller().User) // The caller may be who has taken the number.
 	if old.GetNumber() != "" {
-		tx.Tell(entity.Name(tx.Self().Tenant, old.Number), &pb.HoldNumberRequest{Number: old.Number, UserId: me})
+		tx.Tell(entity.Name(tx.Self().Tenant, old.Number), &pb.ClaimNumberRequest{Number: old.Number, UserId: me})
 	}
 	replaceOwn(tx, number, issued)
 	if number != "" {
-		tx.Tell(entity.Name(tx.Self().Tenant, number), &pb.HoldNumberRequest{Number: number, UserId: me, IssuedAt: issued})
+		tx.Tell(entity.Name(tx.Self().Tenant, number), &pb.ClaimNumberRequest{Number: number, UserId: me, IssuedAt: issued})
 	}
 }
 
@@ -89,11 +89,11 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 
 // claimNumber runs on the entity of the number. Numbers are given to other people after a while, so it
 // belongs to whoever has the newest token with it.
-func claimNumber(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, error) {
-	resp := &pb.HoldNumberResponse{}
+func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResponse, error) {
+	resp := &pb.ClaimNumberResponse{}
 	old, held := holders.Get(tx)
 	lose := func(id string, issued int64) {
-		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LoseNumberRequest{Number: req.Number, IssuedAt: issued})
+		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.NumberLostRequest{Number: req.Number, IssuedAt: issued})
 	}
 	switch {
 	case req.IssuedAt == 0:
@@ -124,11 +124,11 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-func numberLost(tx *entity.Tx, req *pb.LoseNumberRequest) (*pb.LoseNumberResponse, error) {
+func numberLost(tx *entity.Tx, req *pb.NumberLostRequest) (*pb.NumberLostResponse, error) {
 	if old, _ := ownNumber.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
 		replaceOwn(tx, "", old.IssuedAt) // The same token must not claim it again.
 	}
-	return &pb.LoseNumberResponse{}, nil
+	return &pb.NumberLostResponse{}, nil
 }
 
 // find runs on the entity of a number. If nobody has it, it asks an entity that does not exist, so
@@ -148,7 +148,7 @@ func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, er
 // mayFind runs on the entity of whoever has a number.
 func mayFind(v *entity.View, req *pb.MayFindNumberRequest) (*pb.MayFindNumberResponse, error) {
 	saved := imported.Has(v, pb.ImportedContactKey{Number: req.OwnNumber})
-	may := user.May(v, user.Requester{Caller: v.Caller(), Saved: saved}, pb.Act_FIND_BY_NUMBER)
+	may := user.May(v, user.Requester{Caller: v.Caller(), Saved: saved}, pb.PrivacyAction_FIND_BY_NUMBER)
 	account, _ := user.Accounts.Get(v)
 	return &pb.MayFindNumberResponse{Yes: may.Allowed && account.GetUserId() == req.UserId}, nil
 }

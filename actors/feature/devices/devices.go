@@ -26,7 +26,7 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 }}
 
 // This key is used by the table of devices.
-var _ = policy.NewDuration("device_life", 365*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1095 * day,
+var _ = policy.NewDuration("device_ttl", 365*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1095 * day,
 	Profiles: map[string]time.Duration{"baba": 90 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1095 * day}, "baba": {30 * day, 90 * day}, "chatters": {30 * day, 365 * day},

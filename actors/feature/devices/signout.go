@@ -36,7 +36,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 		resp.DeviceIds = user.SignOutOthers(tx)
 	case id == "":
 		return nil, entity.Errorf(entity.Invalid, "name the device: set device_id to an id from Devices.List, or set all_others")
-	case !user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Willing: id == me}, pb.SecurityEntry_SIGNED_OUT):
+	case !user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Voluntary: id == me}, pb.SecurityEntry_SIGNED_OUT):
 		return nil, entity.Errorf(entity.NotFound, "this device is not signed in; Devices.List returns the devices that are")
 	default:
 		resp.DeviceIds = []string{id}

@@ -92,7 +92,7 @@ func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 
 // sideChanged updates the dialog of a direct conversation. Devices load one that opens again from the
 // beginning, like a new one.
-func sideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedResponse, error) {
+func sideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) (*pb.DialogSideChangedResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -122,10 +122,10 @@ func sideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRe
 		}
 		user.Dialogs.Put(tx, key, row)
 	}
-	return &pb.DialogTurnedResponse{}, nil
+	return &pb.DialogSideChangedResponse{}, nil
 }
 
-func peerErased(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedResponse, error) {
+func peerErased(tx *entity.Tx, req *pb.DialogPeerErasedRequest) (*pb.DialogPeerErasedResponse, error) {
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	if row := user.Dialogs.Edit(tx, key); row.Peer != "" {
 		row.Peer = user.ErasedID
@@ -134,18 +134,18 @@ func peerErased(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDeserte
 			tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
 		}
 	}
-	return &pb.DialogDesertedResponse{}, nil
+	return &pb.DialogPeerErasedResponse{}, nil
 }
 
 // syncHidden informs the devices that are connected. The others get the same from Sync, which reads
 // it from the conversation.
-func syncHidden(tx *entity.Tx, req *pb.DialogHidRequest) (*pb.DialogHidResponse, error) {
+func syncHidden(tx *entity.Tx, req *pb.SyncHiddenRequest) (*pb.SyncHiddenResponse, error) {
 	if len(req.Seqs) > 0 {
 		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
 	} else if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); ok && !d.Left {
 		tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
 	}
-	return &pb.DialogHidResponse{}, nil
+	return &pb.SyncHiddenResponse{}, nil
 }
 
 func mentioned(tx *entity.Tx, req *pb.DialogMentionRequest) (*pb.DialogMentionResponse, error) {

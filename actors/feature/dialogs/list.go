@@ -95,9 +95,9 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		if place := d.GetSettings().GetPinned(); req.PinnedFirst && place != 0 {
 			l.rank = place
 		}
-		seen, err := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: last, Count: totals != nil})
+		seen, err := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
 		if err != nil { // The user is not, or no longer, a member; the conversation will tell the dialog.
-			seen = &pb.GlanceResponse{}
+			seen = &pb.DialogSummaryResponse{}
 		}
 		if asks && seen.At == 0 && !isCorruption(err) { // The other person has not written yet.
 			continue
@@ -146,7 +146,7 @@ func itemOf(id uint64, d *pb.Dialog) *pb.DialogItem {
 }
 
 // count adds the unread messages and mentions of a dialog to the totals.
-func count(t *pb.UnreadTotals, seen *pb.GlanceResponse, s *pb.DialogSettings, now int64) {
+func count(t *pb.UnreadTotals, seen *pb.DialogSummaryResponse, s *pb.DialogSettings, now int64) {
 	unread, dialogs := &t.Unread, &t.Dialogs
 	if s.GetMutedUntil() > now {
 		unread, dialogs = &t.UnreadMuted, &t.DialogsMuted

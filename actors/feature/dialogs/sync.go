@@ -91,17 +91,17 @@ func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 // commits after the one that the first page stored; the next sync returns them.
 func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 	if d.Left {
-		if s.since == 0 || !s.within(d.Stamp) {
+		if s.since == 0 || !s.within(d.Revision) {
 			return nil
 		}
 		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: d.Peer}, Left: true}
 	}
 	entry := &pb.DialogEntry{}
-	if d.Stamp > s.since { // Otherwise the entry is not newer either.
+	if d.Revision > s.since { // Otherwise the entry is not newer either.
 		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
 	}
-	anew := s.within(entry.GetStamp())
-	if entry.GetStamp() > s.until || s.since != 0 && !anew && !s.within(d.Stamp) && !s.changed(id) {
+	anew := s.within(entry.GetRevision())
+	if entry.GetRevision() > s.until || s.since != 0 && !anew && !s.within(d.Revision) && !s.changed(id) {
 		return nil
 	}
 	ask := &pb.StateRequest{ConversationId: id, Since: s.since, Until: s.until, Limit: s.events}
@@ -124,6 +124,6 @@ func (s *syncPage) changed(id uint64) bool {
 	if s.UnchangedSince(entity.Conversation(s.Self().Tenant, id), s.since) {
 		return false
 	}
-	seen, err := entity.Ask[*pb.GlanceResponse](s.View, &pb.GlanceRequest{ConversationId: id, Since: s.since, Until: s.until})
+	seen, err := entity.Ask[*pb.DialogSummaryResponse](s.View, &pb.DialogSummaryRequest{ConversationId: id, Since: s.since, Until: s.until})
 	return seen.GetChanged() || isCorruption(err)
 }

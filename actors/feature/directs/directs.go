@@ -49,10 +49,10 @@ var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool
 	About: "hides from people that somebody does not want to hear from them: they can write, but nobody reads it. false: they get an error, which is the same for all reasons."})
 
 // accessRows has what each of the two people has decided about the other.
-var accessRows = entity.TableBy[pb.DirectDoorKey]()
+var accessRows = entity.TableBy[pb.DirectAccessKey]()
 
-func accessKey(v entity.Viewer, id string) pb.DirectDoorKey {
-	return pb.DirectDoorKey{User: entity.UserNumber(v.Self().Tenant, id)}
+func accessKey(v entity.Viewer, id string) pb.DirectAccessKey {
+	return pb.DirectAccessKey{User: entity.UserNumber(v.Self().Tenant, id)}
 }
 
 func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, error) {
@@ -63,7 +63,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if access, _ := accessRows.Get(tx, accessKey(tx, me)); access.GetBlocked() {
 		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them to write to them")
 	}
-	said, err := entity.Ask[*pb.ApproachDirectResponse](tx, &pb.ApproachDirectRequest{UserId: other, ConversationId: req.ConversationId})
+	said, err := entity.Ask[*pb.CheckDirectAccessResponse](tx, &pb.CheckDirectAccessRequest{UserId: other, ConversationId: req.ConversationId})
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func errRefused() error {
 
 // sideOf returns the side that somebody has for the caller. Their answer may be some milliseconds
 // old. If they have blocked or unblocked the caller since then, the access row is newer.
-func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Side {
+func sideOf(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) pb.Side {
 	access, _ := accessRows.Get(tx, accessKey(tx, other))
 	side := said.Side
 	if access.GetSeq() > said.Seq {
@@ -165,12 +165,12 @@ func setSide(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 }
 
 // checkAccess runs on the other person. It asks for a shared conversation only if that can matter.
-func checkAccess(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
+func checkAccess(v *entity.View, req *pb.CheckDirectAccessRequest) (*pb.CheckDirectAccessResponse, error) {
 	if user.IsErased(v) || req.UserId == user.ErasedID {
 		return nil, errDeleted()
 	}
 	if v.Policy().Assistant(req.UserId) != nil {
-		return &pb.ApproachDirectResponse{}, nil
+		return &pb.CheckDirectAccessResponse{}, nil
 	}
 	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
@@ -181,7 +181,7 @@ func checkAccess(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDir
 		who.Acquainted = true
 		side, asks = sideFor(v, who)
 	}
-	resp := &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}
+	resp := &pb.CheckDirectAccessResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}
 	if !asks {
 		return resp, nil
 	}
@@ -193,13 +193,13 @@ func checkAccess(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDir
 // sideFor returns the user's side for somebody, and whether the user has to accept them first.
 // For somebody whom the user ignores, the latter is as if they did not.
 func sideFor(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
-	switch user.DecideContact(v, who, pb.Act_SEND_MESSAGE) {
+	switch user.DecideContact(v, who, pb.PrivacyAction_SEND_MESSAGE) {
 	case user.ContactAllowed:
 		return pb.Side_SIDE_UNSPECIFIED, false
 	case user.ContactNeedsRequest:
 		return pb.Side_ASKED, true
 	default:
-		return pb.Side_CLOSED, !user.MayIgnoringOverrides(v, who, pb.Act_SEND_MESSAGE)
+		return pb.Side_CLOSED, !user.MayIgnoringOverrides(v, who, pb.PrivacyAction_SEND_MESSAGE)
 	}
 }
 
@@ -218,18 +218,18 @@ func tellPair(tx *entity.Tx, id string, blocked bool) {
 	other := user.Requester{Caller: tx.Person(id)}
 	side, _ := sideFor(tx, other)
 	user.AddPairDataLocation(tx, tx.Caller().User, id)
-	tx.Tell(entity.Conversation(t, tx.DirectNumber(tx.Caller().User, id)), &pb.ShutDirectRequest{
+	tx.Tell(entity.Conversation(t, tx.DirectNumber(tx.Caller().User, id)), &pb.SetDirectBlockedRequest{
 		UserId: id, Blocked: blocked, Seq: tx.Head().Seq, Side: side,
 	})
 }
 
 // setBlocked runs on the conversation of the two, whether it exists or not. The caller has blocked or
 // unblocked the other person.
-func setBlocked(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, error) {
+func setBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) (*pb.SetDirectBlockedResponse, error) {
 	key := accessKey(tx, tx.Caller().User)
 	access := accessRows.Edit(tx, key)
 	if access.Seq >= req.Seq {
-		return &pb.ShutDirectResponse{}, nil // The row is already newer.
+		return &pb.SetDirectBlockedResponse{}, nil // The row is already newer.
 	}
 	access.Blocked, access.Seq, access.Side = req.Blocked, req.Seq, req.Side
 	accessRows.Put(tx, key, access)
@@ -237,15 +237,15 @@ func setBlocked(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectRespons
 	asked := conversation.HasPendingRequest(tx, me)
 	switch {
 	case me == nil || conversation.Of(tx).GetType() != pb.Conversation_DIRECT || here != req.Blocked:
-		return &pb.ShutDirectResponse{}, nil
+		return &pb.SetDirectBlockedResponse{}, nil
 	case req.Blocked:
-		return &pb.ShutDirectResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, asked)
+		return &pb.SetDirectBlockedResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, asked)
 	case !asked && len(me.Readable) > 0: // They had accepted this person.
-		return &pb.ShutDirectResponse{}, setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
+		return &pb.SetDirectBlockedResponse{}, setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
 	case req.Side == pb.Side_CLOSED || req.Side == pb.Side_ASKED && access.Declined:
-		return &pb.ShutDirectResponse{}, nil
+		return &pb.SetDirectBlockedResponse{}, nil
 	default:
-		return &pb.ShutDirectResponse{}, setSide(tx, me, req.Side)
+		return &pb.SetDirectBlockedResponse{}, setSide(tx, me, req.Side)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 const reviewBatch = 100
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
-	if changed.Rejudged {
+	if changed.Rechecked {
 		_, err = review(tx, &pb.ReviewDirectsRequest{})
 	}
 	return err
@@ -37,22 +37,22 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 }
 
 // beforeRecheck closes conversations that the user has never answered.
-func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
+func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	account, _ := user.Accounts.Get(tx)
-	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
+	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_SEND_MESSAGE) {
 		number := tx.DirectNumber(account.GetUserId(), id)
 		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: number}); d.GetPeer() == id && !d.Left && (d.Silent || d.Side == pb.Side_ASKED) {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, number), &pb.WardOffRequest{UserId: account.UserId})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, number), &pb.CloseForMinorRequest{UserId: account.UserId})
 		}
 	}
 	return nil
 }
 
-func closeForMinor(tx *entity.Tx, req *pb.WardOffRequest) (*pb.WardOffResponse, error) {
+func closeForMinor(tx *entity.Tx, req *pb.CloseForMinorRequest) (*pb.CloseForMinorResponse, error) {
 	info := conversation.Of(tx)
 	minor, here := conversation.Member(tx, req.UserId)
 	if !here || minor.Number != info.Asked && minor.Number != info.Silent {
-		return &pb.WardOffResponse{}, nil
+		return &pb.CloseForMinorResponse{}, nil
 	}
-	return &pb.WardOffResponse{Closed: true}, conversation.SetSide(tx, minor, pb.Side_CLOSED, true)
+	return &pb.CloseForMinorResponse{Closed: true}, conversation.SetSide(tx, minor, pb.Side_CLOSED, true)
 }

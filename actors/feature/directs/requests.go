@@ -17,7 +17,7 @@ var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the strangers whom somebody can ask in a day, for a direct conversation or to follow them. 50: more than anybody meets."})
 
-var requestsMade = entity.OneRow[pb.RequestsMade]()
+var requestsMade = entity.OneRow[pb.RequestQuota]()
 
 // mayRequest and beforeDialogSideChanged run on the person who asks. An app brings together whom it likes.
 func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse, error) {
@@ -25,7 +25,7 @@ func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse
 	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.DailyQuota(maxRequests.Of(v)).Exhausted(v.Now(), made.GetCountsUntil())}, nil
 }
 
-func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) error {
 	if req.Asks {
 		spend(tx)
 	}

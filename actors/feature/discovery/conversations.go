@@ -16,10 +16,10 @@ func listingOf(v entity.Viewer) *listing {
 	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen:
 		return nil
 	case info.Type == pb.Conversation_CHANNEL && info.JoinRule == pb.JoinRule_OPEN:
-		l.kind, l.text = pb.Discovered_CHANNEL, info.Announcement
+		l.kind, l.text = pb.DiscoveryItem_CHANNEL, info.Announcement
 	case info.Type == pb.Conversation_TRIBE && isListed(info.Visibility):
 		t, _ := conversation.Tribes.Get(v)
-		l.kind, l.text, l.tags, l.area = pb.Discovered_TRIBE, t.GetDescription(), t.GetTags(), t.GetHome()
+		l.kind, l.text, l.tags, l.area = pb.DiscoveryItem_TRIBE, t.GetDescription(), t.GetTags(), t.GetHome()
 	default:
 		return nil
 	}
@@ -36,7 +36,7 @@ func isListed(visibility pb.Conversation_Visibility) bool {
 	return visibility == pb.Conversation_LISTED || visibility == pb.Conversation_PUBLIC
 }
 
-func keys(v *entity.View, req *pb.ShelfKeysRequest) (*pb.ShelfKeys, error) {
+func keys(v *entity.View, req *pb.DirectoryKeysRequest) (*pb.DirectoryKeys, error) {
 	return listingAt(v, req.Seq).keys(v), nil
 }
 
@@ -47,9 +47,9 @@ func listingAt(v entity.Viewer, seq uint64) *listing {
 	return listingOf(v)
 }
 
-func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error) {
+func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, error) {
 	l := listingAt(v, req.Seq)
-	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isDiscoverable(v, l.holder) || l.host != "" && !isDiscoverable(v, l.host) {
+	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Filter) || !isDiscoverable(v, l.holder) || l.host != "" && !isDiscoverable(v, l.host) {
 		return nil, errNotListed()
 	}
 	if v.Caller().IsAnonymous() && !conversation.HasPublicPage(v) {
@@ -67,11 +67,11 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 
 // isDiscoverable reports whether strangers may be led to what somebody answers for.
 func isDiscoverable(v *entity.View, holder string) bool {
-	they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: holder})
+	they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: holder})
 	return err == nil && !they.Minor && !they.Suspended
 }
 
-func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedResponse, error) {
+func review(tx *entity.Tx, req *pb.ReviewListingsRequest) (*pb.ReviewListingsResponse, error) {
 	seqs := slices.DeleteFunc(meetupsAfter(tx, req.After, reviewBatch), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
 	for _, seq := range seqs {
 		indexMeetup(tx, seq)
@@ -79,17 +79,17 @@ func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedRespo
 	switch {
 	case len(seqs) < reviewBatch:
 	case req.Through == 0: // It takes the place of an earlier walk.
-		tx.TellAtAnonymous(nil, tx.Now().Add(reviewPause), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
+		tx.TellAtAnonymous(nil, tx.Now().Add(reviewPause), &pb.ReviewListingsRequest{After: seqs[len(seqs)-1]})
 	default:
-		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
+		tx.Continue(&pb.ReviewListingsRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}
-	return &pb.ReviewShelvedResponse{}, reindexNow(tx, req)
+	return &pb.ReviewListingsResponse{}, reindexNow(tx, req)
 }
 
 // beforeCreateTribe leaves the work to the next Step, because a tribe has no settings yet at its first event.
 func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	if isListed(req.Visibility) {
-		tx.Continue(&pb.ReviewShelvedRequest{})
+		tx.Continue(&pb.ReviewListingsRequest{})
 	}
 	return nil
 }
@@ -97,23 +97,23 @@ func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 // reindexNow runs after an event that is emitted when the rows have changed.
 func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
-		publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
+		publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID}, listingOf(tx))
 	}
 	return nil
 }
 
 // reindexLater runs before the rows change, so it leaves the work to the next Step.
 func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
-	if indexed.Has(tx, pb.ShelvedKey{}) {
-		tx.Continue(&pb.ReviewShelvedRequest{})
+	if indexed.Has(tx, pb.DirectoryListingKey{}) {
+		tx.Continue(&pb.ReviewListingsRequest{})
 	}
 	return nil
 }
 
 // beforeMemberChange runs before somebody comes or goes. So a rank is one member late, and most joins cost only this look.
 func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
-	if row, ok := indexed.Get(tx, pb.ShelvedKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
-		tx.Continue(&pb.ReviewShelvedRequest{})
+	if row, ok := indexed.Get(tx, pb.DirectoryListingKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
+		tx.Continue(&pb.ReviewListingsRequest{})
 	}
 	return nil
 }

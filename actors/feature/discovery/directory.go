@@ -30,7 +30,7 @@ var maxListed = policy.NewInt("listed_per_person", 20, policy.Setting[int]{Unit:
 		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
 
 var (
-	entries = entity.TableBy[pb.ShelfEntryKey]()
+	entries = entity.TableBy[pb.DirectoryEntryKey]()
 	keyed   = entity.TableBy[pb.KeyedEntryKey]()
 )
 
@@ -38,7 +38,7 @@ var (
 func shardName(shard uint32) string { return fmt.Sprint("shelf ", shard) }
 
 // listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a meetup, by time.
-func listsOf(key pb.ShelfEntryKey, entry *pb.ShelfEntry) (rows []pb.KeyedEntryKey) {
+func listsOf(key pb.DirectoryEntryKey, entry *pb.DirectoryEntry) (rows []pb.KeyedEntryKey) {
 	for _, hash := range entry.GetKeys() {
 		rows = append(rows, pb.KeyedEntryKey{Hash: hash, Place: uint64(entry.Rank)<<rankShift | key.Entry})
 	}
@@ -53,24 +53,26 @@ func listsOf(key pb.ShelfEntryKey, entry *pb.ShelfEntry) (rows []pb.KeyedEntryKe
 // timed returns the hash of a key's list by time.
 func timed(hash uint64) uint64 { return ^hash }
 
-func entryAt(place uint64) pb.ShelfEntryKey { return pb.ShelfEntryKey{Entry: place % (1 << rankShift)} }
+func entryAt(place uint64) pb.DirectoryEntryKey {
+	return pb.DirectoryEntryKey{Entry: place % (1 << rankShift)}
+}
 
-func updateDirectory(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelfResponse, error) {
+func updateDirectory(tx *entity.Tx, req *pb.UpdateDirectoryRequest) (*pb.UpdateDirectoryResponse, error) {
 	what := req.GetWhat()
-	var ask entity.Message = &pb.ShelfKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
+	var ask entity.Message = &pb.DirectoryKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
 	if what.GetUser() != 0 {
-		ask = &pb.PageShelfKeysRequest{User: what.User}
+		ask = &pb.PageDirectoryKeysRequest{User: what.User}
 	}
-	now, err := entity.Ask[*pb.ShelfKeys](tx, ask)
+	now, err := entity.Ask[*pb.DirectoryKeys](tx, ask)
 	if err != nil {
 		return nil, err
 	}
 	key := entryAt(keyOf(tx, 0, "entry", fmt.Sprint(what.ConversationId, what.Seq, what.User)))
 	old, had := entries.Get(tx, key)
-	if len(now.Keys) == 0 || now.Shelf != req.Shelf || !slices.Contains(old.GetKeys(), now.Keys[0]) && isFull(tx, now.Keys[0]) {
-		now = &pb.ShelfKeys{}
+	if len(now.Keys) == 0 || now.Shard != req.Shard || !slices.Contains(old.GetKeys(), now.Keys[0]) && isFull(tx, now.Keys[0]) {
+		now = &pb.DirectoryKeys{}
 	}
-	entry := &pb.ShelfEntry{What: what, Rank: now.Rank, Keys: now.Keys, Minute: now.Minute}
+	entry := &pb.DirectoryEntry{What: what, Rank: now.Rank, Keys: now.Keys, Minute: now.Minute}
 	before, after := listsOf(key, old), listsOf(key, entry)
 	for _, row := range before {
 		if !slices.Contains(after, row) {
@@ -91,7 +93,7 @@ func updateDirectory(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelf
 	} else if had {
 		entries.Delete(tx, key)
 	}
-	return &pb.FileOnShelfResponse{}, nil
+	return &pb.UpdateDirectoryResponse{}, nil
 }
 
 // isFull reports whether a holder has as many entries as they may.
@@ -105,8 +107,8 @@ func isFull(tx *entity.Tx, holder uint64) bool {
 	return false
 }
 
-func scanDirectory(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, error) {
-	resp := &pb.LookOnShelfResponse{}
+func scanDirectory(v *entity.View, req *pb.ScanDirectoryRequest) (*pb.ScanDirectoryResponse, error) {
+	resp := &pb.ScanDirectoryResponse{}
 	for _, all := range req.Any {
 		if len(all.Keys) == 0 {
 			continue
@@ -118,7 +120,7 @@ func scanDirectory(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfR
 		for key, row := range keyed.ScanAfter(v, pb.KeyedEntryByHash(first), pb.KeyedEntryKey{Hash: first, Place: req.After}) {
 			entry, _ := entries.Get(v, entryAt(cmp.Or(row.Entry, key.Place)))
 			if !slices.ContainsFunc(all.Keys, func(hash uint64) bool { return !slices.Contains(entry.GetKeys(), hash) }) {
-				resp.Hits, wanted = append(resp.Hits, &pb.ShelfHit{Place: key.Place, What: entry.What}), wanted-1
+				resp.Hits, wanted = append(resp.Hits, &pb.DirectoryHit{Place: key.Place, What: entry.What}), wanted-1
 			}
 			if left--; left == 0 || wanted == 0 {
 				resp.Through = min(key.Place, cmp.Or(resp.Through, math.MaxUint64))

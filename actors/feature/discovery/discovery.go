@@ -89,11 +89,11 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
-	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.Discovered_MEETUP || req.Kind == pb.Discovered_PAGE) {
+	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.DiscoveryItem_MEETUP || req.Kind == pb.DiscoveryItem_PAGE) {
 		return nil, entity.Errorf(entity.Denied, "only adults can look for meetups, for pages, or in an area")
 	}
 	spend(tx)
-	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.IsMinor(tx)})
+	return entity.Ask[*pb.DiscoverResponse](tx, &pb.CollectDiscoveredRequest{Filter: req, Minor: user.IsMinor(tx)})
 }
 
 func requireOffered(tx *entity.Tx) error {
@@ -110,8 +110,8 @@ func spend(tx *entity.Tx) {
 }
 
 // collect goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
-func collect(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
-	s, err := parseQuery(req.Sought)
+func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResponse, error) {
+	s, err := parseQuery(req.Filter)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func collect(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespo
 	if !ok {
 		return nil, entity.InvalidCursor()
 	}
-	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_MEETUP, pb.Discovered_PAGE}
+	kinds := []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_CHANNEL, pb.DiscoveryItem_MEETUP, pb.DiscoveryItem_PAGE}
 	switch {
 	case v.Caller().IsAnonymous() && (!enabled.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errNotListed()
@@ -130,13 +130,13 @@ func collect(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespo
 	case s.isEmpty(): // There is no list of all people.
 		kinds = kinds[:3]
 	}
-	kinds = slices.DeleteFunc(kinds, func(kind pb.Discovered_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
+	kinds = slices.DeleteFunc(kinds, func(kind pb.DiscoveryItem_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
 	var resp *pb.DiscoverResponse
 	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readBatch bounds it, at more queries than the smallest policy has.
 	return resp, nil
 }
 
-func pageOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64) *pb.DiscoverResponse {
+func pageOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint64) *pb.DiscoverResponse {
 	hits, through := hitsOf(v, s, kinds, after, readBatch)
 	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
 	for _, hit := range hits {
@@ -157,20 +157,20 @@ func pageOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64) 
 }
 
 // hitsOf returns the first hits of all shards after a place, and the place after which there may be more, or 0.
-func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, limit int) (hits []*pb.ShelfHit, through uint64) {
-	var each []*pb.ShelfKeys
+func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint64, limit int) (hits []*pb.DirectoryHit, through uint64) {
+	var each []*pb.DirectoryKeys
 	for _, kind := range kinds {
-		each = append(each, &pb.ShelfKeys{Keys: s.keys(v, kind)})
+		each = append(each, &pb.DirectoryKeys{Keys: s.keys(v, kind)})
 	}
-	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_MEETUP
+	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.DiscoveryItem_MEETUP
 	for shard := range uint32(directoryShards) {
 		// What is on a damaged shard is not found.
-		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
+		said, _ := entity.Ask[*pb.ScanDirectoryResponse](v, &pb.ScanDirectoryRequest{Shard: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
-	slices.SortFunc(hits, func(a, b *pb.ShelfHit) int { return cmp.Compare(a.Place, b.Place) })
-	hits = slices.CompactFunc(hits, func(a, b *pb.ShelfHit) bool { return a.Place == b.Place }) // It is moving to another shard.
-	if hits = slices.DeleteFunc(hits, func(hit *pb.ShelfHit) bool { return hit.Place > end }); len(hits) > limit {
+	slices.SortFunc(hits, func(a, b *pb.DirectoryHit) int { return cmp.Compare(a.Place, b.Place) })
+	hits = slices.CompactFunc(hits, func(a, b *pb.DirectoryHit) bool { return a.Place == b.Place }) // It is moving to another shard.
+	if hits = slices.DeleteFunc(hits, func(hit *pb.DirectoryHit) bool { return hit.Place > end }); len(hits) > limit {
 		return hits[:limit], hits[limit-1].Place
 	}
 	if end == math.MaxUint64 {
@@ -180,12 +180,12 @@ func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, 
 }
 
 // read returns a hit as its owner shows it to the caller, or nil.
-func read(v *entity.View, what *pb.Findable, s *pb.DiscoverRequest) *pb.Discovered {
-	var ask entity.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Sought: s}
+func read(v *entity.View, what *pb.DirectoryRef, s *pb.DiscoverRequest) *pb.DiscoveryItem {
+	var ask entity.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Filter: s}
 	if what.User != 0 {
-		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Sought: s}
+		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Filter: s}
 	}
-	found, _ := entity.Ask[*pb.Discovered](v, ask) // An error says that it is not for them.
+	found, _ := entity.Ask[*pb.DiscoveryItem](v, ask) // An error says that it is not for them.
 	return found
 }
 

@@ -28,7 +28,7 @@ const (
 
 // A listing is what strangers may know of something now.
 type listing struct {
-	kind    pb.Discovered_Kind
+	kind    pb.DiscoveryItem_Kind
 	holder  string // user id of whoever answers for it
 	host    string // of a meetup: that of the owner of its tribe
 	members uint32
@@ -44,9 +44,9 @@ type listing struct {
 func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, members)))/2 + 1 }
 
 // keys returns where a listing belongs, which may be nil. All of one holder are on one shard, which can count them.
-func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
+func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 	if l == nil || !enabled.Of(v) {
-		return &pb.ShelfKeys{}
+		return &pb.DirectoryKeys{}
 	}
 	all, seen, most := []uint64{}, map[string]bool{}, maxKeys
 	if l.minute != 0 {
@@ -72,13 +72,13 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 			add("word", begun)
 		}
 	}
-	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%directoryShards) + 1, Rank: rankOf(l.members), Minute: l.minute}
+	return &pb.DirectoryKeys{Keys: all, Shard: uint32(all[0]%directoryShards) + 1, Rank: rankOf(l.members), Minute: l.minute}
 }
 
 func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
 
 // keyOf returns a keyed hash, so that no shard has words.
-func keyOf(v entity.Viewer, kind pb.Discovered_Kind, sort, text string) uint64 {
+func keyOf(v entity.Viewer, kind pb.DiscoveryItem_Kind, sort, text string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("discovery", kind.String(), sort, text))
 }
 
@@ -123,8 +123,8 @@ func (l *listing) has(req *pb.DiscoverRequest) bool {
 }
 
 // shown returns the part of a result that tribes and channels have.
-func (l *listing) shown() *pb.Discovered {
-	found := &pb.Discovered{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
+func (l *listing) shown() *pb.DiscoveryItem {
+	found := &pb.DiscoveryItem{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
 	if runes := []rune(l.text); len(runes) > shownChars {
 		found.Description = string(runes[:shownChars-1]) + "…"
 	}
@@ -154,9 +154,9 @@ func parseQuery(req *pb.DiscoverRequest) (*query, error) {
 		return nil, entity.Errorf(entity.Invalid, "a word or a tag needs a letter, a digit or a symbol")
 	case err != nil:
 		return nil, err
-	case req.GetKind() < 0 || req.GetKind() > pb.Discovered_PAGE:
+	case req.GetKind() < 0 || req.GetKind() > pb.DiscoveryItem_PAGE:
 		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, meetups and pages can be found")
-	case req.GetKind() == pb.Discovered_PAGE && s.isEmpty():
+	case req.GetKind() == pb.DiscoveryItem_PAGE && s.isEmpty():
 		return nil, entity.Errorf(entity.Invalid, "pages are found only by words, a tag or a district")
 	}
 	return s, nil
@@ -174,7 +174,7 @@ func parseDistrict(cell string) (geo.Area, error) {
 func (s *query) isEmpty() bool { return s.GetWords() == "" && s.tag == "" && s.district == 0 }
 
 // keys returns the keys that a hit of a kind must have, first those that are probably rare.
-func (s *query) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
+func (s *query) keys(v entity.Viewer, kind pb.DiscoveryItem_Kind) (all []uint64) {
 	if s.district != 0 {
 		all = append(all, keyOf(v, kind, "district", s.district.String()))
 	}
@@ -193,21 +193,21 @@ func (s *query) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 	return all
 }
 
-var indexed = entity.TableBy[pb.ShelvedKey]()
+var indexed = entity.TableBy[pb.DirectoryListingKey]()
 
 // publishListing tells the directory if the listing of something in this entity has changed. l is nil if it is not to be found.
-func publishListing(tx *entity.Tx, what *pb.Findable, l *listing) {
-	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
+func publishListing(tx *entity.Tx, what *pb.DirectoryRef, l *listing) {
+	key, keys, row := pb.DirectoryListingKey{Post: what.Seq}, l.keys(tx), &pb.DirectoryListing{}
 	if len(keys.Keys) > 0 {
-		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}
+		row = &pb.DirectoryListing{Shard: keys.Shard, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}
 	}
 	old, _ := indexed.Get(tx, key)
 	if old.GetDigest() == row.Digest && old.GetRank() == row.Rank {
 		return
 	}
-	for _, shard := range slices.Compact([]uint32{old.GetShelf(), row.Shelf}) {
+	for _, shard := range slices.Compact([]uint32{old.GetShard(), row.Shard}) {
 		if shard != 0 {
-			tx.Tell(entity.Name(tx.Self().Tenant, shardName(shard)), &pb.FileOnShelfRequest{Shelf: shard, What: what})
+			tx.Tell(entity.Name(tx.Self().Tenant, shardName(shard)), &pb.UpdateDirectoryRequest{Shard: shard, What: what})
 		}
 	}
 	if len(keys.Keys) == 0 {

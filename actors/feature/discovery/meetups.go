@@ -29,7 +29,7 @@ func meetupListing(v entity.Viewer, seq uint64) *listing {
 		return nil
 	}
 	words := conversation.PlainText(post.Body.(*pb.MessageSent).Content)
-	l := &listing{kind: pb.Discovered_MEETUP, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
+	l := &listing{kind: pb.DiscoveryItem_MEETUP, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
 	for _, d := range slices.Backward(g.Dates) {
 		if !d.Cancelled && d.EndsAt > v.Now().UnixMilli() {
 			l.minute = uint32(d.StartsAt / time.Minute.Milliseconds())
@@ -41,13 +41,13 @@ func meetupListing(v entity.Viewer, seq uint64) *listing {
 	return l
 }
 
-func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.Discovered, error) {
+func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.DiscoveryItem, error) {
 	got, err := entity.Ask[*pb.GetMeetupResponse](v, &pb.GetMeetupRequest{ConversationId: v.Self().ID, Seq: seq})
 	if err != nil {
 		return nil, err
 	}
 	g := got.Meetup
-	return &pb.Discovered{Kind: pb.Discovered_MEETUP, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Meetup: g}, nil
+	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_MEETUP, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Meetup: g}, nil
 }
 
 // postChanged runs after an event about a post, which may be a meetup.
@@ -62,7 +62,7 @@ func postChanged[E interface {
 }
 
 func indexMeetup(tx *entity.Tx, seq uint64) {
-	publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, meetupListing(tx, seq))
+	publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID, Seq: seq}, meetupListing(tx, seq))
 }
 
 // tribeChanged runs after an event that may concern all meetups of a tribe.
@@ -71,7 +71,7 @@ func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 		return nil
 	}
 	if len(meetupsAfter(tx, 0, 1)) > 0 {
-		tx.Continue(&pb.ReviewShelvedRequest{})
+		tx.Continue(&pb.ReviewListingsRequest{})
 	}
 	return reindexNow(tx, e)
 }
@@ -83,14 +83,14 @@ func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	}
 	after := max(e.From, 1) - 1
 	if next := meetupsAfter(tx, after, 1); len(next) > 0 && next[0] <= e.Through {
-		tx.Continue(&pb.ReviewShelvedRequest{After: after, Through: e.Through})
+		tx.Continue(&pb.ReviewListingsRequest{After: after, Through: e.Through})
 	}
 	return nil
 }
 
 // meetupsAfter returns the seqs of the next meetups that are on a shard, or may belong on one.
 func meetupsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
-	for key := range indexed.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
+	for key := range indexed.ScanAfter(v, nil, pb.DirectoryListingKey{Post: after}) {
 		if seqs = append(seqs, key.Post); len(seqs) == most {
 			break
 		}

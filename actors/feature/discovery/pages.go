@@ -60,11 +60,11 @@ func pageListing(v entity.Viewer) *listing {
 	}
 	profile, _ := user.Profiles.Get(v)
 	own, _ := pageDetails.Get(v)
-	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile), tags: own.GetTags(), area: own.GetDistrict()}
-	if user.MayAudience(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
+	l := &listing{kind: pb.DiscoveryItem_PAGE, holder: account.UserId, name: nameOf(profile), tags: own.GetTags(), area: own.GetDistrict()}
+	if user.MayAudience(v, pb.Audience_EVERYBODY, pb.PrivacyAction_SEE_BIO).Allowed {
 		l.text = profile.GetBio()
 	}
-	if follows, ok := user.FollowCounts.Get(v); ok && user.MayAudience(v, pb.Audience_EVERYBODY, pb.Act_SEE_FOLLOWS).Allowed {
+	if follows, ok := user.FollowCounts.Get(v); ok && user.MayAudience(v, pb.Audience_EVERYBODY, pb.PrivacyAction_SEE_FOLLOWS).Allowed {
 		l.members = follows.Followers // The order and the cursors show its rank.
 	}
 	return l
@@ -79,36 +79,36 @@ func nameOf(p interface {
 	return strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername()}, " ")
 }
 
-func pageKeys(v *entity.View, _ *pb.PageShelfKeysRequest) (*pb.ShelfKeys, error) {
+func pageKeys(v *entity.View, _ *pb.PageDirectoryKeysRequest) (*pb.DirectoryKeys, error) {
 	return pageListing(v).keys(v), nil
 }
 
 // showPage compares the words with the card that the caller gets, for whom there may be an exception.
-func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered, error) {
+func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryItem, error) {
 	l := pageListing(v)
 	if l == nil || user.RequireMet(v) != nil || user.HasBlocked(v, v.Caller()) {
 		return nil, errNotListed()
 	}
-	caller, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: l.holder})
+	caller, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User, Towards: l.holder})
 	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // Without one, nothing is shown.
 	person := card.GetPerson()
-	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.Act_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
+	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.PrivacyAction_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
 		l.tags, l.area = nil, "" // Somebody from whom the user hides their bio by name must not learn their district, either.
 	}
 	if profile, _ := user.Profiles.Get(v); person != nil {
 		person.Username = profile.GetUsername() // Whoever has their page listed wants to be found.
 	}
-	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Sought) {
+	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Filter) {
 		return nil, errNotListed()
 	}
-	return &pb.Discovered{Kind: pb.Discovered_PAGE, Tags: l.tags, Area: l.area, Person: &pb.PersonItem{
+	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_PAGE, Tags: l.tags, Area: l.area, Person: &pb.PersonItem{
 		UserId: person.UserId, FirstName: person.FirstName, LastName: person.LastName, Username: person.Username,
 		Avatar: person.Avatar, Bio: person.Bio, Mark: person.Mark, Followers: person.Followers,
 	}}, nil
 }
 
 func pageChanged[E entity.Message](tx *entity.Tx, _ E) error {
-	publishListing(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
+	publishListing(tx, &pb.DirectoryRef{User: tx.Self().ID}, pageListing(tx))
 	return nil
 }
 
@@ -143,6 +143,6 @@ func onAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 }
 
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
-	publishListing(tx, &pb.Findable{User: tx.Self().ID}, nil)
+	publishListing(tx, &pb.DirectoryRef{User: tx.Self().ID}, nil)
 	return nil
 }

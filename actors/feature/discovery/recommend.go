@@ -26,7 +26,7 @@ const (
 	maxPosts = 4
 )
 
-var dismissed = entity.TableBy[pb.DismissedKey]()
+var dismissed = entity.TableBy[pb.DismissalKey]()
 
 func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, error) {
 	if err := requireConsent(tx); err != nil {
@@ -42,14 +42,14 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 }
 
 // hiddenTribes returns the tribes that the user has hidden. They count as dismissed, because a reason would put their names on the screen.
-func hiddenTribes(v entity.Viewer) (all []*pb.Dismissed) {
+func hiddenTribes(v entity.Viewer) (all []*pb.Dismissal) {
 	left := maxOwnTribes
 	for key := range user.Tribes.Scan(v, nil) {
 		if left--; left < 0 {
 			break
 		}
 		if d, _ := user.Dialogs.Get(v, pb.DialogKey(key)); d.GetSettings().GetHidden() {
-			all = append(all, &pb.Dismissed{ConversationId: key.Conversation})
+			all = append(all, &pb.Dismissal{ConversationId: key.Conversation})
 		}
 	}
 	return all
@@ -73,36 +73,36 @@ func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecom
 	if req.ConversationId == 0 || max(req.ConversationId, req.Seq) >= 1<<entity.NumberBits {
 		return nil, entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe, and seq that of a post or 0")
 	}
-	if key := (pb.DismissedKey{Conversation: req.ConversationId, Post: req.Seq}); !dismissed.Has(tx, key) {
+	if key := (pb.DismissalKey{Conversation: req.ConversationId, Post: req.Seq}); !dismissed.Has(tx, key) {
 		for _, oldest := range user.KeysBeyondLatest(dismissed.Scan(tx, nil), maxDismissed-1) {
 			dismissed.Delete(tx, oldest)
 		}
-		dismissed.Put(tx, key, &pb.Dismissed{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
+		dismissed.Put(tx, key, &pb.Dismissal{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli()})
 	}
 	return &pb.DismissRecommendedResponse{}, nil
 }
 
 // candidateSource is one reason for recommendations, with its remaining hits.
 type candidateSource struct {
-	reason  pb.Recommended_Reason
+	reason  pb.Recommendation_Reason
 	like    string
 	request *pb.DiscoverRequest
-	hits    []*pb.ShelfHit
+	hits    []*pb.DirectoryHit
 }
 
 // recommender builds one response of recommendations.
 type recommender struct {
 	*entity.View
 	resp        pb.RecommendResponse
-	passed      map[pb.DismissedKey]bool // dismissed, or the person's own tribe
-	taken       map[pb.DismissedKey]bool
+	passed      map[pb.DismissalKey]bool // dismissed, or the person's own tribe
+	taken       map[pb.DismissalKey]bool
 	read, posts int
 }
 
 func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse, error) {
-	p := &recommender{View: v, passed: map[pb.DismissedKey]bool{}, taken: map[pb.DismissedKey]bool{}}
+	p := &recommender{View: v, passed: map[pb.DismissalKey]bool{}, taken: map[pb.DismissalKey]bool{}}
 	for _, row := range req.Dismissed {
-		p.passed[pb.DismissedKey{Conversation: row.ConversationId, Post: row.Seq}] = true
+		p.passed[pb.DismissalKey{Conversation: row.ConversationId, Post: row.Seq}] = true
 	}
 	var err error
 	v.Unlimited(func() { err = p.fill(req.District) }) // The constants above bound it, at more queries than the smallest policy has.
@@ -116,7 +116,7 @@ func (p *recommender) fill(district string) error {
 		if err != nil {
 			return err
 		}
-		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_MEETUP}, 0, hitsPerSource)
+		l.hits, _ = hitsOf(p.View, s, []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_MEETUP}, 0, hitsPerSource)
 	}
 	for more := true; more; {
 		more = false
@@ -131,12 +131,12 @@ func (p *recommender) fill(district string) error {
 func (p *recommender) sources(district string) (all []*candidateSource) {
 	var near, tags, interests []*candidateSource
 	if district != "" {
-		near = append(near, &candidateSource{reason: pb.Recommended_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
+		near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
 	}
 	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // Without an answer there are fewer reasons.
 	shared := map[string]int{}
 	for _, card := range own.GetTribes() {
-		key := pb.DismissedKey{Conversation: card.ConversationId}
+		key := pb.DismissalKey{Conversation: card.ConversationId}
 		if p.passed[key] {
 			continue
 		}
@@ -144,16 +144,16 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // Likewise.
 		for _, tag := range t.GetTags() {
 			shared[tag]++
-			tags = append(tags, &candidateSource{reason: pb.Recommended_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
+			tags = append(tags, &candidateSource{reason: pb.Recommendation_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 		if around := districtsAround(t.GetHome()); around != nil {
-			near = append(near, &candidateSource{reason: pb.Recommended_NEAR_TRIBE, like: t.Name, request: &pb.DiscoverRequest{District: around[0].String()}})
+			near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_TRIBE, like: t.Name, request: &pb.DiscoverRequest{District: around[0].String()}})
 		}
 	}
 	slices.SortStableFunc(tags, func(a, b *candidateSource) int { return shared[b.request.Tag] - shared[a.request.Tag] })
 	if said, err := entity.Ask[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}); err == nil && !said.Paused {
 		for _, tag := range said.Tags {
-			interests = append(interests, &candidateSource{reason: pb.Recommended_INTEREST, request: &pb.DiscoverRequest{Tag: tag}})
+			interests = append(interests, &candidateSource{reason: pb.Recommendation_INTEREST, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 	}
 	seen := map[string]bool{"": true} // A tag such as "-" finds nothing.
@@ -192,25 +192,25 @@ func (p *recommender) full() bool {
 }
 
 func (p *recommender) wants(id, seq uint64) bool {
-	key := pb.DismissedKey{Conversation: id, Post: seq}
-	return !p.passed[pb.DismissedKey{Conversation: id}] && !p.passed[key] && !p.taken[key]
+	key := pb.DismissalKey{Conversation: id, Post: seq}
+	return !p.passed[pb.DismissalKey{Conversation: id}] && !p.passed[key] && !p.taken[key]
 }
 
-func (p *recommender) add(l *candidateSource, found *pb.Discovered) {
-	p.taken[pb.DismissedKey{Conversation: found.ConversationId, Post: found.Seq}] = true
-	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommended{What: found, Reason: l.reason, Tag: l.request.Tag, Like: l.like})
+func (p *recommender) add(l *candidateSource, found *pb.DiscoveryItem) {
+	p.taken[pb.DismissalKey{Conversation: found.ConversationId, Post: found.Seq}] = true
+	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommendation{What: found, Reason: l.reason, Tag: l.request.Tag, Like: l.like})
 }
 
 // addPost adds the latest post of a recommended tribe that strangers can read.
-func (p *recommender) addPost(l *candidateSource, tribe *pb.Discovered) {
-	if tribe.Kind != pb.Discovered_TRIBE || p.posts == maxPosts || p.full() {
+func (p *recommender) addPost(l *candidateSource, tribe *pb.DiscoveryItem) {
+	if tribe.Kind != pb.DiscoveryItem_TRIBE || p.posts == maxPosts || p.full() {
 		return
 	}
 	p.posts++
 	list, _ := entity.Ask[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}) // The tribe is enough.
 	for _, post := range list.GetPosts() {
 		if post.Readers.Kind == pb.Readers_PUBLIC && post.By != p.Caller().User && p.wants(post.ConversationId, post.Seq) {
-			p.add(l, &pb.Discovered{Kind: pb.Discovered_POST, ConversationId: post.ConversationId, Seq: post.Seq, Post: post})
+			p.add(l, &pb.DiscoveryItem{Kind: pb.DiscoveryItem_POST, ConversationId: post.ConversationId, Seq: post.Seq, Post: post})
 		}
 	}
 }

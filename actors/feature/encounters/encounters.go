@@ -52,7 +52,7 @@ var (
 	enabled = policy.NewBool("encounters", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
 		About:    "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
-	encounterTTL = policy.NewDuration("encounter_life", 14*day, policy.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
+	encounterTTL = policy.NewDuration("encounter_ttl", 14*day, policy.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
 		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
 
 	purpose = policy.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", enabled)
@@ -91,19 +91,19 @@ func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
 	return row
 }
 
-func mayMeet(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error) {
+func mayMeet(v *entity.View, req *pb.MayMeetRequest) (*pb.MayMeetResponse, error) {
 	other := v.Person(req.OtherId)
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || !wants(v, other) {
-		return &pb.WillingResponse{}, nil
+		return &pb.MayMeetResponse{}, nil
 	}
-	return &pb.WillingResponse{Yes: true, Knows: encounter(v, other) != nil}, nil
+	return &pb.MayMeetResponse{Yes: true, Knows: encounter(v, other) != nil}, nil
 }
 
-func add(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
+func add(tx *entity.Tx, req *pb.AddEncounterRequest) (*pb.AddEncounterResponse, error) {
 	if other := tx.Person(req.UserId); wants(&tx.View, other) {
 		recordEncounter(tx, other, req.Part)
 	}
-	return &pb.LearnEncounterResponse{}, nil
+	return &pb.AddEncounterResponse{}, nil
 }
 
 func recordEncounter(tx *entity.Tx, other entity.Caller, part uint32) {
@@ -124,12 +124,12 @@ func putEncounter(tx *entity.Tx, other uint64, row *pb.Encounter) {
 }
 
 // remove withdraws a wave, which may have crossed this tell and counted for the next encounter of the two.
-func remove(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
+func remove(tx *entity.Tx, req *pb.RemoveEncounterRequest) (*pb.RemoveEncounterResponse, error) {
 	if row, _ := known.Get(tx, pb.EncounterKey{User: req.User}); row.GetWaved() {
-		tx.Tell(tx.Person(row.UserId).Ref(), &pb.NoticeWaveRequest{WithdrawnBy: tx.Self().ID})
+		tx.Tell(tx.Person(row.UserId).Ref(), &pb.ReceiveWaveRequest{WithdrawnBy: tx.Self().ID})
 	}
 	drop(tx, req.User)
-	return &pb.UnlearnEncounterResponse{}, nil
+	return &pb.RemoveEncounterResponse{}, nil
 }
 
 // drop deletes the encounter with somebody, and reports whether there was one.
@@ -170,7 +170,7 @@ func shared(v *entity.View, other entity.Caller) *pb.Encounter {
 	if row == nil || !wants(v, other) {
 		return nil
 	}
-	if said, _ := entity.Ask[*pb.WillingResponse](v, &pb.WillingRequest{UserId: other.User, OtherId: v.Caller().User}); !said.GetKnows() {
+	if said, _ := entity.Ask[*pb.MayMeetResponse](v, &pb.MayMeetRequest{UserId: other.User, OtherId: v.Caller().User}); !said.GetKnows() {
 		return nil
 	}
 	return row
@@ -188,14 +188,14 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	if !row.Waved {
 		row.Waved = true
 		putEncounter(tx, other.Number, row)
-		tx.Tell(other.Ref(), &pb.NoticeWaveRequest{})
+		tx.Tell(other.Ref(), &pb.ReceiveWaveRequest{})
 		changed(tx)
 	}
 	return &pb.WaveResponse{Both: row.WavedAtMe}, nil
 }
 
 // receiveWave says nothing unless the user has waved, too.
-func receiveWave(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
+func receiveWave(tx *entity.Tx, req *pb.ReceiveWaveRequest) (*pb.ReceiveWaveResponse, error) {
 	other := tx.Caller()
 	if req.WithdrawnBy != 0 {
 		row, _ := known.Get(tx, pb.EncounterKey{User: req.WithdrawnBy})
@@ -209,7 +209,7 @@ func receiveWave(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveRespon
 			changed(tx)
 		}
 	}
-	return &pb.NoticeWaveResponse{}, nil
+	return &pb.ReceiveWaveResponse{}, nil
 }
 
 // forget leaves their meetings, so that they are not told again tomorrow.
@@ -229,7 +229,7 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 
 func endEncounter(tx *entity.Tx, other entity.Caller) {
 	if drop(tx, other.Number) {
-		tx.Tell(other.Ref(), &pb.UnlearnEncounterRequest{User: tx.Self().ID})
+		tx.Tell(other.Ref(), &pb.RemoveEncounterRequest{User: tx.Self().ID})
 	}
 }
 

@@ -30,7 +30,7 @@ const cleanupBatch = 5
 
 var (
 	meetings = entity.TableBy[pb.MeetingKey]()
-	links    = entity.TableBy[pb.MeetingLeadKey]()
+	links    = entity.TableBy[pb.MeetingLinkKey]()
 )
 
 // met shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
@@ -47,7 +47,7 @@ func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	}
 	meetings.Put(tx, key, row)
 	putLink(tx, other.Number, part)
-	tx.Tell(other.Ref(), &pb.LeadToMeetingRequest{User: tx.Self().ID, Part: req.Part, Word: req.Word})
+	tx.Tell(other.Ref(), &pb.LinkMeetingRequest{User: tx.Self().ID, Part: req.Part, Word: req.Word})
 	return &pb.MetResponse{}, nil
 }
 
@@ -56,7 +56,7 @@ func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	if !wants(&tx.View, other) {
 		return false
 	}
-	said, _ := entity.Ask[*pb.WillingResponse](tx, &pb.WillingRequest{UserId: other.User, OtherId: user.Accounts.Edit(tx).UserId})
+	said, _ := entity.Ask[*pb.MayMeetResponse](tx, &pb.MayMeetRequest{UserId: other.User, OtherId: user.Accounts.Edit(tx).UserId})
 	return said.GetYes()
 }
 
@@ -95,42 +95,42 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 	default:
 		if row.RevealAt, row.Told = 0, bothConsent(tx, other); row.Told {
 			recordEncounter(tx, other, req.Part)
-			tx.Tell(other.Ref(), &pb.LearnEncounterRequest{UserId: user.Accounts.Edit(tx).UserId, Part: req.Part})
+			tx.Tell(other.Ref(), &pb.AddEncounterRequest{UserId: user.Accounts.Edit(tx).UserId, Part: req.Part})
 		}
 		meetings.Put(tx, key, row)
 	}
 	return &pb.RevealResponse{}, nil
 }
 
-func linkMeeting(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
+func linkMeeting(tx *entity.Tx, req *pb.LinkMeetingRequest) (*pb.LinkMeetingResponse, error) {
 	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // That has changed since they were asked.
 		deleteOnBothSides(tx, req.User)
 	}
-	return &pb.LeadToMeetingResponse{}, nil
+	return &pb.LinkMeetingResponse{}, nil
 }
 
-func linkKey(tx *entity.Tx, other uint64) pb.MeetingLeadKey {
-	return pb.MeetingLeadKey{Entity: pb.Entity{Tenant: uint32(tx.Self().Tenant), Kind: pb.Kind_USER, Number: other}}
+func linkKey(tx *entity.Tx, other uint64) pb.MeetingLinkKey {
+	return pb.MeetingLinkKey{Entity: pb.Entity{Tenant: uint32(tx.Self().Tenant), Kind: pb.Kind_USER, Number: other}}
 }
 
 func putLink(tx *entity.Tx, other uint64, part meeting.Part) {
 	key := linkKey(tx, other)
-	links.Put(tx, key, &pb.MeetingLead{At: max(links.Edit(tx, key).At, part.End().UnixMilli())})
+	links.Put(tx, key, &pb.MeetingLink{At: max(links.Edit(tx, key).At, part.End().UnixMilli())})
 }
 
-func deleteMeetings(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
+func deleteMeetings(tx *entity.Tx, req *pb.DeleteMeetingsRequest) (*pb.DeleteMeetingsResponse, error) {
 	deleteOnBothSides(tx, req.User)
-	return &pb.UnmeetResponse{}, nil
+	return &pb.DeleteMeetingsResponse{}, nil
 }
 
 // deleteOnBothSides also answers an Unmeet with one, which comes after a Learn that may still be on its way. The next finds no lead.
 func deleteOnBothSides(tx *entity.Tx, other uint64) {
 	if dropAll(tx, other) {
-		tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: other}, &pb.UnmeetRequest{User: tx.Self().ID})
+		tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: other}, &pb.DeleteMeetingsRequest{User: tx.Self().ID})
 	}
 }
 
-func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	dropAll(tx, req.User)
 	return nil
 }
@@ -150,9 +150,9 @@ func dropAll(tx *entity.Tx, other uint64) bool {
 	return true
 }
 
-func deletePage(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
+func deletePage(tx *entity.Tx, _ *pb.DeleteMeetingsPageRequest) (*pb.DeleteMeetingsPageResponse, error) {
 	cleanupPage(tx)
-	return &pb.UnwindMeetingsResponse{}, nil
+	return &pb.DeleteMeetingsPageResponse{}, nil
 }
 
 // cleanupPage keeps no position, because it deletes what it has done.
@@ -160,7 +160,7 @@ func cleanupPage(tx *entity.Tx) {
 	left := cleanupBatch
 	for key := range links.Scan(tx, nil) {
 		if left--; left < 0 {
-			tx.Continue(&pb.UnwindMeetingsRequest{})
+			tx.Continue(&pb.DeleteMeetingsPageRequest{})
 			return
 		}
 		deleteOnBothSides(tx, key.Entity.Number)

@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	attached = entity.TableBy[pb.AttachedKey]()
+	attached = entity.TableBy[pb.MessageFilesKey]()
 	senders  = entity.TableBy[pb.FileSenderKey]()
 )
 
@@ -30,7 +30,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(refs) == 0 {
 		return nil
 	}
-	seq, row := tx.Head().Message, &pb.Attached{Refs: refs}
+	seq, row := tx.Head().Message, &pb.MessageFiles{Refs: refs}
 	if message.Content.GetImage().GetOnce() {
 		if err := beginOnce(tx, seq, row); err != nil {
 			return err
@@ -45,21 +45,21 @@ func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	if message.GetContent().GetImage().GetOnce() {
 		return entity.Errorf(entity.Invalid, "only a new message can have a picture that opens once")
 	}
-	key := pb.AttachedKey{Seq: change.Seq}
+	key := pb.MessageFilesKey{Seq: change.Seq}
 	old, _ := attached.Get(tx, key)
 	switch refs := conversation.Files(message.GetContent()); {
 	case slices.Equal(refs, old.GetRefs()):
 	case len(refs) == 0:
 		detach(tx, change.Seq, old)
 	default:
-		attach(tx, change.Seq, &pb.Attached{Refs: refs}) // First, so that a file that stays is never unused.
+		attach(tx, change.Seq, &pb.MessageFiles{Refs: refs}) // First, so that a file that stays is never unused.
 		tellOwners(tx, old.GetRefs(), true)
 	}
 	return nil
 }
 
-func attach(tx *entity.Tx, seq uint64, row *pb.Attached) {
-	attached.Put(tx, pb.AttachedKey{Seq: seq}, row)
+func attach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
+	attached.Put(tx, pb.MessageFilesKey{Seq: seq}, row)
 	for _, owner := range tellOwners(tx, row.Refs, false) {
 		if key := (pb.FileSenderKey{User: owner}); !senders.Has(tx, key) {
 			senders.Put(tx, key, &pb.FileSender{})
@@ -84,8 +84,8 @@ func userOf(v entity.Viewer, number uint64) entity.Ref {
 	return entity.Ref{Tenant: v.Self().Tenant, Kind: pb.Kind_USER, ID: number}
 }
 
-func detach(tx *entity.Tx, seq uint64, row *pb.Attached) {
-	attached.Delete(tx, pb.AttachedKey{Seq: seq})
+func detach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
+	attached.Delete(tx, pb.MessageFilesKey{Seq: seq})
 	if !row.Closed && !tx.Mutant(mutant.FileKept) {
 		tellOwners(tx, row.Refs, true)
 	}
@@ -105,7 +105,7 @@ func tellOwners(tx *entity.Tx, refs []string, ended bool) (owners []uint64) {
 	return owners
 }
 
-func ownedBy(v entity.Viewer, row *pb.Attached, person uint64) bool {
+func ownedBy(v entity.Viewer, row *pb.MessageFiles, person uint64) bool {
 	return slices.ContainsFunc(row.Refs, func(ref string) bool {
 		owner, _ := parseRef(v, ref)
 		return owner == person
@@ -123,7 +123,7 @@ func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesRespon
 }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if row, ok := attached.Get(tx, pb.AttachedKey{Seq: gone.Seq}); ok {
+	if row, ok := attached.Get(tx, pb.MessageFilesKey{Seq: gone.Seq}); ok {
 		detach(tx, gone.Seq, row)
 	}
 	return nil
@@ -131,7 +131,7 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	from := conversation.FirstDeleted(tx, gone)
-	for key := range attached.ScanRange(tx, pb.AttachedKey{Seq: from}, pb.AttachedKey{Seq: gone.Through + 1}) {
+	for key := range attached.ScanRange(tx, pb.MessageFilesKey{Seq: from}, pb.MessageFilesKey{Seq: gone.Through + 1}) {
 		tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: gone.Through})
 		break
 	}
@@ -140,7 +140,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 
 func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageResponse, error) {
 	left := filesBatch
-	for key, row := range attached.ScanRange(tx, pb.AttachedKey{Seq: req.From}, pb.AttachedKey{Seq: req.Through + 1}) {
+	for key, row := range attached.ScanRange(tx, pb.MessageFilesKey{Seq: req.From}, pb.MessageFilesKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: req.Through})
 			break
@@ -163,7 +163,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesPageResponse, error) {
 	var theirs []uint64
 	looked := 0
-	for key, row := range attached.ScanAfter(tx, nil, pb.AttachedKey{Seq: req.After}) {
+	for key, row := range attached.ScanAfter(tx, nil, pb.MessageFilesKey{Seq: req.After}) {
 		if ownedBy(tx, row, req.User) {
 			theirs = append(theirs, key.Seq)
 		}
@@ -199,10 +199,10 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 
 // attachmentsIn yields the messages with files in [from, before), the latest first. What lies between the intervals of the
 // reach must not even show in a cursor.
-func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
-	return func(yield func(uint64, *pb.Attached) bool) {
+func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.MessageFiles] {
+	return func(yield func(uint64, *pb.MessageFiles) bool) {
 		for _, in := range slices.Backward(scope.Intervals) {
-			for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {
+			for key, row := range attached.ScanBefore(v, pb.MessageFilesKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {
 				if key.Seq < max(from, in.From) {
 					break
 				}
@@ -215,7 +215,7 @@ func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) 
 }
 
 // fill adds the messages that the caller may see to a page. It looks at so many at most.
-func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
+func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.MessageFiles], limit, most int) {
 	looked, bytes := 0, 0
 	for seq, row := range all {
 		if looked++; looked <= most && !scope.Allows(seq) {

@@ -16,8 +16,8 @@ import (
 const blobIndexDigits = "0123456789abcdef"
 
 var (
-	contents       = entity.TableBy[pb.ShelvedContentKey]()
-	blobIndexSizes = entity.OneRow[pb.ShelfSize]()
+	contents       = entity.TableBy[pb.IndexedBlobKey]()
+	blobIndexSizes = entity.OneRow[pb.BlobIndexSize]()
 	discards       = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
@@ -28,19 +28,19 @@ func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
 	return entity.Name(v.Self().Tenant, blobIndexName(digits))
 }
 
-func retainBlob(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
-	key := pb.ShelvedContentKey{Content: req.Content}
+func retainBlob(tx *entity.Tx, req *pb.RetainBlobRequest) (*pb.RetainBlobResponse, error) {
+	key := pb.IndexedBlobKey{Content: req.Content}
 	row := contents.Edit(tx, key)
 	if row.Files > 0 {
 		discardObject(tx, row.Object)
 	}
 	resize(tx, int64(req.Bytes-row.Bytes), int64(req.Bytes))
-	contents.Put(tx, key, &pb.ShelvedContent{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
-	return &pb.ShelveResponse{}, nil
+	contents.Put(tx, key, &pb.IndexedBlob{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
+	return &pb.RetainBlobResponse{}, nil
 }
 
-func releaseBlob(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, error) {
-	key := pb.ShelvedContentKey{Content: req.Content}
+func releaseBlob(tx *entity.Tx, req *pb.ReleaseBlobRequest) (*pb.ReleaseBlobResponse, error) {
+	key := pb.IndexedBlobKey{Content: req.Content}
 	switch row := contents.Edit(tx, key); {
 	case req.Content == "":
 		discardObject(tx, req.Object)
@@ -53,7 +53,7 @@ func releaseBlob(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, 
 		resize(tx, -int64(row.Bytes), -int64(row.Bytes))
 		discardObject(tx, row.Object)
 	}
-	return &pb.UnshelveResponse{}, nil
+	return &pb.ReleaseBlobResponse{}, nil
 }
 
 // discardObject has an object deleted.
@@ -69,13 +69,13 @@ func resize(tx *entity.Tx, objects, files int64) {
 	blobIndexSizes.Put(tx, size)
 }
 
-func getBlob(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error) {
+func getBlob(v *entity.View, req *pb.GetBlobRequest) (*pb.GetBlobResponse, error) {
 	if req.Content == "" {
 		size, _ := blobIndexSizes.Get(v)
-		return &pb.ShelvedResponse{Bytes: size.GetFileBytes()}, nil
+		return &pb.GetBlobResponse{Bytes: size.GetFileBytes()}, nil
 	}
-	row, _ := contents.Get(v, pb.ShelvedContentKey{Content: req.Content})
-	return &pb.ShelvedResponse{Object: row.GetObject()}, nil
+	row, _ := contents.Get(v, pb.IndexedBlobKey{Content: req.Content})
+	return &pb.GetBlobResponse{Object: row.GetObject()}, nil
 }
 
 func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {
@@ -101,11 +101,11 @@ func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 	if most == 0 {
 		return nil
 	}
-	var each []*pb.ShelvedRequest
+	var each []*pb.GetBlobRequest
 	for i := range blobIndexDigits {
-		each = append(each, &pb.ShelvedRequest{Shelf: blobIndexName(blobIndexDigits[i:])})
+		each = append(each, &pb.GetBlobRequest{Shard: blobIndexName(blobIndexDigits[i:])})
 	}
-	for _, index := range entity.AskAll[*pb.ShelvedResponse](v, each) {
+	for _, index := range entity.AskAll[*pb.GetBlobResponse](v, each) {
 		if index.Err != nil {
 			return index.Err
 		}

@@ -33,7 +33,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(unscanned),
 	entity.Command(recordScan),
 	entity.Command(rescan),
-	entity.ConsumedBy(entity.Consumer{Name: "scans", Events: []proto.Message{&pb.FileHeld{}}}),
+	entity.ConsumedBy(entity.Consumer{Name: "scans", Events: []proto.Message{&pb.FileQuarantined{}}}),
 
 	entity.Query(list),
 	entity.Command(deleteOwn),
@@ -91,9 +91,9 @@ var (
 		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
 	maxUploads = policy.NewInt("max_uploads", 50, policy.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
-	uploadTTL = policy.NewDuration("upload_life", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
+	uploadTTL = policy.NewDuration("upload_ttl", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
-	viewOnceTTL = policy.NewDuration("once_life", 14*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+	viewOnceTTL = policy.NewDuration("view_once_ttl", 14*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
 
 	// Scanned holds each file back until the tenant's scanner has accepted it.

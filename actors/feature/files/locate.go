@@ -24,7 +24,7 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	if err != nil {
 		return nil, err
 	}
-	return &pb.LocateFileResponse{Object: found.Object, Facts: found.Facts, Name: cmp.Or(name, found.Name)}, nil
+	return &pb.LocateFileResponse{Object: found.Object, Metadata: found.Metadata, Name: cmp.Or(name, found.Name)}, nil
 }
 
 // requireVisibleAt returns an error unless the caller may see a file at a place. name is what it is called there.
@@ -41,13 +41,13 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 			return "", errNotFound()
 		}
 	case at.ConversationId != 0 && at.Seq == 0:
-		shown, err := entity.Ask[*pb.TribeShowsFileResponse](v, &pb.TribeShowsFileRequest{ConversationId: at.ConversationId, Ref: at.Ref})
+		shown, err := entity.Ask[*pb.MayFetchTribeFileResponse](v, &pb.MayFetchTribeFileRequest{ConversationId: at.ConversationId, Ref: at.Ref})
 		if err == nil && !shown.Yes {
 			err = errNotFound()
 		}
 		return "", err
 	case at.ConversationId != 0:
-		carried, err := entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
+		carried, err := entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err
 	case owner != v.Self().ID:
 		return "", errNotFound()
@@ -55,7 +55,7 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 	return "", nil
 }
 
-func checkAttachment(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
+func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckAttachmentResponse, error) {
 	me, message, err := conversation.MessageForDownload(v, req.Seq)
 	switch {
 	case err != nil:
@@ -70,7 +70,7 @@ func checkAttachment(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFil
 		}
 	}
 	kind := conversation.Of(v).Type
-	return &pb.CarriesFileResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
+	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
 }
 
 // find runs on the owner. Others have been checked by whoever asks.
@@ -87,11 +87,11 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	case awaitsScan(v, f) && !mine:
 		return nil, entity.Errorf(entity.Conflict, "this file is being checked; try again in a moment")
 	}
-	index, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: blobIndexName(f.Content), Content: f.Content})
+	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: blobIndexName(f.Content), Content: f.Content})
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.LocateFileResponse{Object: index.Object, Facts: f.Facts}
+	resp := &pb.LocateFileResponse{Object: index.Object, Metadata: f.Metadata}
 	if resp.Object == "" { // The tell is on its way there.
 		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
 	}

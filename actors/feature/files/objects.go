@@ -147,7 +147,7 @@ func (in *inventory) object(of entity.Ref, name string, bytes uint64, content st
 }
 
 func (in *inventory) blobIndex(ref entity.Ref) error {
-	var last pb.ShelvedContentKey
+	var last pb.IndexedBlobKey
 	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		for key, row := range contents.ScanAfter(v, nil, last) {
 			if last, found = key, append(found, in.object(ref, row.Object, row.Bytes, key.Content)); len(found) == inventoryBatch {
@@ -182,13 +182,13 @@ func (in *inventory) owner(ref entity.Ref) error {
 		for key, f := range user.Files.ScanAfter(v, nil, last) {
 			indexed := false
 			if f.Content != "" {
-				unread = in.browse(blobIndexOf(v, f.Content), func(index *entity.View) { indexed = contents.Has(index, pb.ShelvedContentKey{Content: f.Content}) })
+				unread = in.browse(blobIndexOf(v, f.Content), func(index *entity.View) { indexed = contents.Has(index, pb.IndexedBlobKey{Content: f.Content}) })
 			}
 			if unread != nil {
 				return nil, false
 			}
 			if !indexed && f.State != pb.OwnFile_REFUSED {
-				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts), f.Content))
+				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Metadata), f.Content))
 			}
 			if last, looked = key, looked+1; looked == inventoryBatch {
 				return found, true
@@ -202,7 +202,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 // inFlight finds the objects that are on their way to a blob index.
 func (in *inventory) inFlight() (failed error) {
 	each := func(t *entity.Tell) bool {
-		if req, ok := t.Call.Req.(*pb.ShelveRequest); ok && failed == nil {
+		if req, ok := t.Call.Req.(*pb.RetainBlobRequest); ok && failed == nil {
 			failed = in.yield(in.object(t.From, req.Object, req.Bytes, req.Content))
 		}
 		return failed == nil

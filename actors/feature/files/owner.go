@@ -42,10 +42,10 @@ func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	switch end := endOf(tx, id, f); {
 	case end == f.Due:
 	case end == 0:
-		tx.CancelTimer(key.AppendTo(nil), &pb.FileDueRequest{})
+		tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFileRequest{})
 		f.Due = 0
 	default:
-		tx.TellAt(key.AppendTo(nil), time.UnixMilli(end), &pb.FileDueRequest{Id: id})
+		tx.TellAt(key.AppendTo(nil), time.UnixMilli(end), &pb.ExpireFileRequest{Id: id})
 		f.Due = end
 	}
 	old, _ := user.Files.Get(tx, key)
@@ -85,7 +85,7 @@ func weight(f *pb.OwnFile) uint64 {
 	case f.State == pb.OwnFile_UPLOADING:
 		return max(minWeight, f.Length)
 	default:
-		return max(minWeight, objectBytes(f.Facts))
+		return max(minWeight, objectBytes(f.Metadata))
 	}
 }
 
@@ -96,7 +96,7 @@ func uploading(f *pb.OwnFile) uint32 {
 	return 0
 }
 
-func objectBytes(f *pb.FileFacts) uint64 {
+func objectBytes(f *pb.FileMetadata) uint64 {
 	return f.GetBytes() + f.GetMediumBytes() + f.GetSmallBytes()
 }
 
@@ -106,7 +106,7 @@ func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	discard(tx, id, f)
 	count(tx, f, nil)
 	user.Files.Delete(tx, key)
-	tx.CancelTimer(key.AppendTo(nil), &pb.FileDueRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFileRequest{})
 }
 
 // discard gives up the bytes of a file. An upload may have an object, too: the server may have stopped
@@ -115,9 +115,9 @@ func discard(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	switch f.State {
 	case pb.OwnFile_UPLOADING:
 		object := objectOf(tx, refOf(tx, tx.Self().ID, id))
-		tx.Tell(blobIndexOf(tx, object), &pb.UnshelveRequest{Object: object})
+		tx.Tell(blobIndexOf(tx, object), &pb.ReleaseBlobRequest{Object: object})
 	case pb.OwnFile_READY, pb.OwnFile_HELD:
-		tx.Tell(blobIndexOf(tx, f.Content), &pb.UnshelveRequest{Content: f.Content})
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ReleaseBlobRequest{Content: f.Content})
 	}
 }
 
@@ -143,7 +143,7 @@ func list(v *entity.View, req *pb.ListFilesRequest) (*pb.ListFilesResponse, erro
 
 func itemOf(ref string, f *pb.OwnFile) *pb.FileItem {
 	return &pb.FileItem{
-		Ref: ref, Name: f.Name, At: f.At, State: f.State, Bytes: cmp.Or(f.Facts.GetBytes(), f.Length), Kind: f.Facts.GetKind(), Mime: f.Facts.GetMime(),
+		Ref: ref, Name: f.Name, At: f.At, State: f.State, Bytes: cmp.Or(f.Metadata.GetBytes(), f.Length), Kind: f.Metadata.GetKind(), Mime: f.Metadata.GetMime(),
 	}
 }
 
@@ -166,11 +166,11 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		if err != nil {
 			return nil, err
 		}
-		facts := f.Facts.CloneVT()
+		facts := f.Metadata.CloneVT()
 		if awaitsScan(v, f) {
 			facts.Blur = nil // It would stay in the message if the scanner refuses the image.
 		}
-		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Facts: facts, Content: f.Content})
+		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Metadata: facts, Content: f.Content})
 	}
 	return resp, nil
 }
@@ -211,11 +211,11 @@ func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 	return &pb.UseFileResponse{}, nil
 }
 
-func expire(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {
+func expire(tx *entity.Tx, req *pb.ExpireFileRequest) (*pb.ExpireFileResponse, error) {
 	key, now := pb.OwnFileKey{Id: req.Id}, tx.Now().UnixMilli()
 	old, ok := user.Files.Get(tx, key)
 	if !ok {
-		return &pb.FileDueResponse{}, nil
+		return &pb.ExpireFileResponse{}, nil
 	}
 	f := old.CloneVT()
 	f.At = min(f.At, now) // The clock may have been ahead.
@@ -225,11 +225,11 @@ func expire(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) 
 		f.Closing = true
 	default:
 		drop(tx, req.Id, old)
-		return &pb.FileDueResponse{}, nil
+		return &pb.ExpireFileResponse{}, nil
 	}
 	f.Due = 0
 	put(tx, req.Id, f)
-	return &pb.FileDueResponse{}, nil
+	return &pb.ExpireFileResponse{}, nil
 }
 
 func onTTLChanged(tx *entity.Tx) {
@@ -258,7 +258,7 @@ func avatar(v entity.Viewer) string {
 }
 
 // beforeChangeProfile counts the image of the profile as a use. That is counted in the next Step, when the profile
-// has changed, because file_life does not apply to it.
+// has changed, because file_ttl does not apply to it.
 func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	old := avatar(tx)
 	if req.Avatar == nil || *req.Avatar == old {
@@ -269,7 +269,7 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 		if err != nil {
 			return err
 		}
-		if f.Facts.Kind != pb.FileFacts_PICTURE {
+		if f.Metadata.Kind != pb.FileMetadata_IMAGE {
 			return entity.Errorf(entity.Invalid, "this file is not a picture")
 		}
 		tx.Continue(&pb.UseFileRequest{Id: id})

@@ -93,14 +93,14 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	if err := requireTenantCapacity(tx, f.Length); err != nil { // Many may have begun when there was room for one.
 		return nil, err
 	}
-	f.State, f.Received, f.ClaimedMime, f.Facts = pb.OwnFile_READY, f.Length, "", req.Facts
+	f.State, f.Received, f.ClaimedMime, f.Metadata = pb.OwnFile_READY, f.Length, "", req.Metadata
 	f.Content, f.Promised = contentOf(tx, req.Hash), ""
 	if Scanned.Of(tx) {
 		f.State = pb.OwnFile_HELD
-		tx.Emit(&pb.FileHeld{Ref: req.Ref})
+		tx.Emit(&pb.FileQuarantined{Ref: req.Ref})
 	}
 	put(tx, id, f)
-	tx.Tell(blobIndexOf(tx, f.Content), &pb.ShelveRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Facts)})
+	tx.Tell(blobIndexOf(tx, f.Content), &pb.RetainBlobRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Metadata)})
 	return &pb.FinishFileResponse{}, nil
 }
 
@@ -124,7 +124,7 @@ func unfinished(tx *entity.Tx, ref string) (uint64, *pb.OwnFile, error) {
 func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse, error) {
 	resp := &pb.UnscannedResponse{}
 	if e := v.Event(req.Seq); e != nil {
-		event, _ := e.Body.(*pb.FileHeld)
+		event, _ := e.Body.(*pb.FileQuarantined)
 		if _, f, err := own(v, event.GetRef()); err == nil && awaitsScan(v, f) {
 			account, _ := user.Accounts.Get(v)
 			resp.UserId, resp.File = account.GetUserId(), itemOf(event.Ref, f)
@@ -133,28 +133,28 @@ func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse,
 	return resp, nil
 }
 
-func recordScan(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, error) {
+func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanResponse, error) {
 	id, f, err := own(tx, req.Ref)
 	if err != nil || f.State != pb.OwnFile_HELD {
-		return &pb.JudgeFileResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.
+		return &pb.RecordScanResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.
 	}
 	if req.Undecided { // A timer for each file, so that none waits behind another.
 		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, minRescan), maxRescan)
 		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(wait), &pb.RescanFileRequest{Ref: req.Ref})
-		return &pb.JudgeFileResponse{}, nil
+		return &pb.RecordScanResponse{}, nil
 	}
 	f = f.CloneVT()
 	if f.State = pb.OwnFile_READY; req.Refused {
 		discard(tx, id, f)
-		f.State, f.Content, f.Facts = pb.OwnFile_REFUSED, "", nil
+		f.State, f.Content, f.Metadata = pb.OwnFile_REFUSED, "", nil
 	}
 	put(tx, id, f)
-	return &pb.JudgeFileResponse{}, nil
+	return &pb.RecordScanResponse{}, nil
 }
 
 func rescan(tx *entity.Tx, req *pb.RescanFileRequest) (*pb.RescanFileResponse, error) {
 	if _, f, err := own(tx, req.Ref); err == nil && awaitsScan(tx, f) {
-		tx.Emit(&pb.FileHeld{Ref: req.Ref})
+		tx.Emit(&pb.FileQuarantined{Ref: req.Ref})
 	}
 	return &pb.RescanFileResponse{}, nil
 }

@@ -14,7 +14,7 @@ const openFor = time.Minute
 var openings = entity.TableBy[pb.OpenedOnceKey]()
 
 // beginOnce completes the row of a new image that opens once. Its recipients are the members of this moment.
-func beginOnce(tx *entity.Tx, seq uint64, row *pb.Attached) error {
+func beginOnce(tx *entity.Tx, seq uint64, row *pb.MessageFiles) error {
 	info := conversation.Of(tx)
 	if info.Large || conversation.HidesMembers(tx) {
 		return entity.Errorf(entity.Denied, "pictures that open once are only for direct conversations and small groups")
@@ -24,14 +24,14 @@ func beginOnce(tx *entity.Tx, seq uint64, row *pb.Attached) error {
 	return nil
 }
 
-func closeAt(tx *entity.Tx, seq uint64, row *pb.Attached, when time.Time) {
+func closeAt(tx *entity.Tx, seq uint64, row *pb.MessageFiles, when time.Time) {
 	row.Until = when.UnixMilli()
-	tx.TellAt(pb.AttachedKey{Seq: seq}.AppendTo(nil), when, &pb.CloseOnceRequest{Seq: seq})
+	tx.TellAt(pb.MessageFilesKey{Seq: seq}.AppendTo(nil), when, &pb.CloseOnceRequest{Seq: seq})
 }
 
 func endOnce(tx *entity.Tx, seq uint64) {
 	openings.DeleteAll(tx, pb.OpenedOnceBySeq(seq))
-	tx.CancelTimer(pb.AttachedKey{Seq: seq}.AppendTo(nil), &pb.CloseOnceRequest{})
+	tx.CancelTimer(pb.MessageFilesKey{Seq: seq}.AppendTo(nil), &pb.CloseOnceRequest{})
 }
 
 // open emits no event: that would be a read receipt which nobody can turn off.
@@ -40,7 +40,7 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	if err != nil {
 		return nil, err
 	}
-	row := attached.Edit(tx, pb.AttachedKey{Seq: req.Seq})
+	row := attached.Edit(tx, pb.MessageFilesKey{Seq: req.Seq})
 	owner, id := parseRef(tx, row.Refs[0])
 	if _, err := entity.Ask[*pb.LocateFileResponse](tx, &pb.FindFileRequest{Owner: owner, Id: id}); err != nil {
 		return nil, err // The only look must not be spent on an image that waits for the scanner.
@@ -50,7 +50,7 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	if end := tx.Now().Add(openFor); row.Unopened == 0 || row.Until < end.UnixMilli() {
 		closeAt(tx, req.Seq, row, end)
 	}
-	attached.Put(tx, pb.AttachedKey{Seq: req.Seq}, row)
+	attached.Put(tx, pb.MessageFilesKey{Seq: req.Seq}, row)
 	return &pb.OpenOnceResponse{Seconds: uint32(openFor / time.Second)}, nil
 }
 
@@ -73,7 +73,7 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	row, _ := attached.Get(v, pb.AttachedKey{Seq: seq})
+	row, _ := attached.Get(v, pb.MessageFilesKey{Seq: seq})
 	switch {
 	case message.Revoked:
 		return nil, conversation.ErrRevoked(seq)
@@ -104,7 +104,7 @@ func errOpened() error {
 }
 
 func closeOnce(tx *entity.Tx, req *pb.CloseOnceRequest) (*pb.CloseOnceResponse, error) {
-	key := pb.AttachedKey{Seq: req.Seq}
+	key := pb.MessageFilesKey{Seq: req.Seq}
 	row := attached.Edit(tx, key)
 	if row.Until == 0 || row.Closed {
 		return &pb.CloseOnceResponse{}, nil

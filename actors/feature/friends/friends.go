@@ -57,7 +57,7 @@ var (
 		About: "bounds the friend requests that a person can send within 24 hours. 20: more than anybody meets in a day."})
 	maxPending = policy.NewInt("max_friend_requests_pending", 100, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests of a person that nobody has answered."})
-	requestTTL = policy.NewDuration("friend_request_life", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
+	requestTTL = policy.NewDuration("friend_request_ttl", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
 		About: "is how long a friend request can be answered. 7 d: who has not answered then does not want to."})
 )
 

@@ -13,7 +13,7 @@ import (
 const reviewBatch = 100
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if changed.Rejudged {
+	if changed.Rechecked {
 		tx.Continue(&pb.ReviewFriendsRequest{})
 	}
 	return nil
@@ -41,13 +41,13 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 }
 
 // beforeRecheck ends friendships and requests. A minor may ask anybody, if they know whom they ask.
-func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
-	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
+func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
+	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_SEND_MESSAGE) {
 		other := tx.Person(id)
 		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {
 		case asked && !p.Sent:
 			unfriend(tx, other, pb.DecideFriendRequest_DECLINE)
-		case asked && req.Posed, user.IsFriend(tx, other):
+		case asked && req.FalseAge, user.IsFriend(tx, other):
 			unfriend(tx, other, pb.DecideFriendRequest_REMOVE)
 		}
 	}

@@ -80,7 +80,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	}
 	for key, other := range sides.Scan(tx, nil) {
 		if key.User != req.User && (erased.FriendSince != 0 || erased.AskedUntil != 0 || other.AskedUntil != 0) {
-			tx.Tell(entity.User(tx.Self().Tenant, other.UserId), &pb.FriendToldRequest{
+			tx.Tell(entity.User(tx.Self().Tenant, other.UserId), &pb.SyncFriendStateRequest{
 				UserId: other.UserId, OtherId: erased.UserId, State: pb.FriendChanged_NO_FRIEND, Erased: true,
 			})
 		}
@@ -113,18 +113,18 @@ func (p pair) unfriend() {
 }
 
 func (p pair) tell(to, about string, state pb.FriendChanged_State, request *pb.PendingFriend) {
-	p.Tell(entity.User(p.Self().Tenant, to), &pb.FriendToldRequest{UserId: to, OtherId: about, State: state, Request: request})
+	p.Tell(entity.User(p.Self().Tenant, to), &pb.SyncFriendStateRequest{UserId: to, OtherId: about, State: state, Request: request})
 }
 
 // syncState runs on the entity of one of the two. The user may have decided something else meanwhile;
 // then the pair has not heard of it yet, and will tell them again.
-func syncState(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, error) {
+func syncState(tx *entity.Tx, req *pb.SyncFriendStateRequest) (*pb.SyncFriendStateResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
 	other := tx.Person(req.OtherId)
 	user.AddPairDataLocation(tx, req.UserId, req.OtherId)
-	key, resp := pb.FriendKey{User: other.Number}, &pb.FriendToldResponse{}
+	key, resp := pb.FriendKey{User: other.Number}, &pb.SyncFriendStateResponse{}
 	request, asked := pending.Get(tx, pb.PendingFriendKey(key))
 	switch req.State {
 	case pb.FriendChanged_FRIEND:

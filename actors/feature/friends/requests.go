@@ -9,7 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-func sendRequest(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error) {
+func sendRequest(tx *entity.Tx, req *pb.SendFriendRequest) (*pb.SendFriendResponse, error) {
 	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
@@ -25,27 +25,27 @@ func sendRequest(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse
 	case user.HasBlocked(tx, other):
 		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them first")
 	case user.IsFriend(tx, other) || alive && known.Sent:
-		return &pb.AskFriendResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SendFriendResponse{}, nil // Nothing changes, so there is no event.
 	case alive:
-		return &pb.AskFriendResponse{}, agree(tx, other)
+		return &pb.SendFriendResponse{}, agree(tx, other)
 	}
 	if err := mayAsk(tx, other); err != nil {
 		return nil, err
 	}
-	said, err := entity.Ask[*pb.KnockFriendResponse](tx, &pb.KnockFriendRequest{UserId: req.UserId, Answers: req.Answers, Minor: user.IsMinor(tx)})
+	said, err := entity.Ask[*pb.ApplyFriendRulesResponse](tx, &pb.ApplyFriendRulesRequest{UserId: req.UserId, Answers: req.Answers, Minor: user.IsMinor(tx)})
 	if err != nil {
 		return nil, err
 	}
 	recordAttempt(tx, other, said.Wrong)
 	if said.Wrong {
-		return &pb.AskFriendResponse{Wrong: true}, nil
+		return &pb.SendFriendResponse{Wrong: true}, nil
 	}
 	send(tx, other, req, said)
-	return &pb.AskFriendResponse{}, nil
+	return &pb.SendFriendResponse{}, nil
 }
 
 // send stores a request and passes it on to the pair.
-func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb.KnockFriendResponse) {
+func send(tx *entity.Tx, other entity.Caller, req *pb.SendFriendRequest, said *pb.ApplyFriendRulesResponse) {
 	until := tx.Now().Add(requestTTL.Of(tx)).UnixMilli()
 	putRequest(tx, other.Number, &pb.PendingFriend{UserId: other.User, Sent: true, At: tx.Now().UnixMilli(), Until: until, Text: req.Text})
 	tx.Emit(&pb.FriendChanged{UserId: other.User, State: pb.FriendChanged_ASKED})
@@ -53,7 +53,7 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb
 		return
 	}
 	theirs := &pb.PendingFriend{UserId: tx.Caller().User, At: tx.Now().UnixMilli(), Until: until, Text: req.Text}
-	if said.Wordless {
+	if said.WithoutText {
 		theirs.Text = ""
 	}
 	if said.Reads {
@@ -121,33 +121,33 @@ func recentAttempts(tx *entity.Tx) []*pb.FriendAttempts_Attempt {
 func recordAttempt(tx *entity.Tx, other entity.Caller, wrong bool) {
 	made := append(recentAttempts(tx), &pb.FriendAttempts_Attempt{User: other.Number, At: tx.Now().UnixMilli(), Wrong: wrong})
 	attempts.Put(tx, &pb.FriendAttempts{Attempts: made})
-	tx.TellAt(nil, tx.Now().Add(day), &pb.EndFriendRequest{})
+	tx.TellAt(nil, tx.Now().Add(day), &pb.ExpireFriendRequest{})
 }
 
 // putRequest stores a request until it ends.
 func putRequest(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Put(tx, key, p)
-	tx.TellAt(key.AppendTo(nil), time.UnixMilli(p.Until), &pb.EndFriendRequest{User: other})
+	tx.TellAt(key.AppendTo(nil), time.UnixMilli(p.Until), &pb.ExpireFriendRequest{User: other})
 }
 
 // deleteRequest deletes a request, if there is one.
 func deleteRequest(tx *entity.Tx, other uint64) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Delete(tx, key)
-	tx.CancelTimer(key.AppendTo(nil), &pb.EndFriendRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFriendRequest{})
 }
 
 // expireRequest deletes a request that has ended, or the attempts of yesterday. There is no event: devices
 // know when a request ends.
-func expireRequest(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendResponse, error) {
+func expireRequest(tx *entity.Tx, req *pb.ExpireFriendRequest) (*pb.ExpireFriendResponse, error) {
 	if req.User == 0 {
 		if left := recentAttempts(tx); len(left) == 0 {
 			attempts.Delete(tx)
 		} else { // The timer came early.
 			tx.TellAt(nil, time.UnixMilli(left[len(left)-1].At).Add(day), req)
 		}
-		return &pb.EndFriendResponse{}, nil
+		return &pb.ExpireFriendResponse{}, nil
 	}
 	key := pb.PendingFriendKey{User: req.User}
 	switch p, ok := pending.Get(tx, key); {
@@ -157,7 +157,7 @@ func expireRequest(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendRespon
 	default:
 		pending.Delete(tx, key)
 	}
-	return &pb.EndFriendResponse{}, nil
+	return &pb.ExpireFriendResponse{}, nil
 }
 
 func accept(tx *entity.Tx, req *pb.AcceptFriendRequest) (*pb.AcceptFriendResponse, error) {

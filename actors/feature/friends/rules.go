@@ -123,7 +123,7 @@ func validateText(all ...string) error {
 }
 
 // applyRules runs on the entity of whoever is asked.
-func applyRules(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse, error) {
+func applyRules(v *entity.View, req *pb.ApplyFriendRulesRequest) (*pb.ApplyFriendRulesResponse, error) {
 	chosen, err := rulesFor(v, req.UserId)
 	if err != nil {
 		return nil, err
@@ -134,13 +134,13 @@ func applyRules(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResp
 	if len(req.Answers) != len(chosen.Questions) {
 		return nil, entity.Errorf(entity.Conflict, "this person asks %d questions; get them with Friends.Rules and answer each", len(chosen.Questions))
 	}
-	resp := &pb.KnockFriendResponse{
+	resp := &pb.ApplyFriendRulesResponse{
 		Joins: autoAccepts(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
 		Reads: chosen.Rule == pb.FriendRules_REVIEW,
 	}
 	who := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
-	resp.Wordless = user.DecideContact(v, who, pb.Act_SEND_MESSAGE) == user.ContactIgnored
-	resp.Unheard = resp.Wordless && user.IsMinor(v) && !req.Minor
+	resp.WithoutText = user.DecideContact(v, who, pb.PrivacyAction_SEND_MESSAGE) == user.ContactIgnored
+	resp.Unheard = resp.WithoutText && user.IsMinor(v) && !req.Minor
 	for i, q := range chosen.Questions {
 		// All answers are compared, so that the time does not tell which one is wrong.
 		if chosen.Rule == pb.FriendRules_ANSWER && !hmac.Equal(hashAnswer(v, chosen.At, i, req.Answers[i]), q.Answer) {

@@ -17,11 +17,11 @@ func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, er
 	if err != nil {
 		return nil, err
 	}
-	if len(req.Whats) > len(pb.AdminAct_What_name) {
+	if len(req.Kinds) > len(pb.AdminLogEntry_What_name) {
 		return nil, entity.Errorf(entity.Invalid, "whats names something twice")
 	}
-	acts, cursor := conversation.AdminLog(v, before, limit, func(act *pb.AdminAct) bool {
-		return (len(req.Whats) == 0 || slices.Contains(req.Whats, act.What)) && (req.UserId == "" || req.UserId == act.By || req.UserId == act.UserId)
+	acts, cursor := conversation.AdminLog(v, before, limit, func(act *pb.AdminLogEntry) bool {
+		return (len(req.Kinds) == 0 || slices.Contains(req.Kinds, act.What)) && (req.UserId == "" || req.UserId == act.By || req.UserId == act.UserId)
 	})
 	return &pb.AdminLogResponse{Acts: acts, Cursor: cursor}, nil
 }
@@ -33,12 +33,12 @@ func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogRespo
 
 // audited notes the events of other features.
 func audited[E entity.Message](tx *entity.Tx, event E) error {
-	act := &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED}
+	act := &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED}
 	switch e := any(event).(type) {
 	case *pb.Pinned:
-		act.What, act.Seq = pb.AdminAct_PINNED, e.Seq
+		act.What, act.Seq = pb.AdminLogEntry_PINNED, e.Seq
 	case *pb.Unpinned:
-		act.What, act.Seq = pb.AdminAct_UNPINNED, e.Seq
+		act.What, act.Seq = pb.AdminLogEntry_UNPINNED, e.Seq
 	case *pb.ProtectionChanged:
 		act.Name, act.To = "protected", strconv.FormatBool(e.Protected)
 	case *pb.ChannelChanged:

@@ -65,7 +65,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	}
 	conversation.MarkExpelled(tx, req.UserId)
 	if req.DeleteMessages && them != nil {
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALL_DELETED, UserId: req.UserId})
+		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_ALL_DELETED, UserId: req.UserId})
 		conversation.ClearMessages(tx, banKey(tx, req.UserId).User)
 	}
 	return &pb.RemoveResponse{}, nil
@@ -73,7 +73,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 
 func ban(tx *entity.Tx, row *pb.Ban) {
 	key := banKey(tx, row.UserId)
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_BANNED, UserId: row.UserId, Until: row.Until})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_BANNED, UserId: row.UserId, Until: row.Until})
 	conversation.Bans.Put(tx, key, row)
 	scheduleSanctionEnd(tx, key)
 }
@@ -82,7 +82,7 @@ func ban(tx *entity.Tx, row *pb.Ban) {
 func liftBan(tx *entity.Tx, user string) {
 	key := banKey(tx, user)
 	if row, ok := conversation.Bans.Get(tx, key); ok {
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_UNBANNED, UserId: row.UserId})
+		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_UNBANNED, UserId: row.UserId})
 		conversation.Bans.Delete(tx, key)
 		scheduleSanctionEnd(tx, key)
 	}

@@ -78,7 +78,7 @@ func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleR
 	case title != "" && them.Number != me.Number && !mayPromote(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a title")
 	}
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_TITLE_SET, UserId: them.UserId, Name: title})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_TITLE_SET, UserId: them.UserId, Name: title})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Title = title })
 	conversation.NotifyRightsChanged(tx, them)
 	return &pb.SetMemberTitleResponse{}, nil

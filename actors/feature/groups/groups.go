@@ -94,7 +94,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	Values: map[string][]string{
 		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Most groups are open, so that others join them.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
-		"max_uses": {"0", "1"}, "withheld": {"SEND_PICTURES", "REACT"},
+		"max_uses": {"0", "1"}, "withheld": {"SEND_IMAGES", "REACT"},
 	},
 }}
 
@@ -159,7 +159,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		ConversationId: req.ConversationId, Name: info.Name, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
-		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.Under,
+		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
 	}
 	for _, role := range info.Roles {

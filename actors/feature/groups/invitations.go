@@ -26,7 +26,7 @@ var (
 
 var (
 	invitedPeople = entity.TableBy[pb.InvitedPersonKey]()
-	channelQuotas = entity.OneRow[pb.ChannelRation]()
+	channelQuotas = entity.OneRow[pb.ChannelInviteQuota]()
 )
 
 func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
@@ -112,18 +112,18 @@ func inviters(v entity.Viewer) []uint32 {
 // isInvited reports whether the caller has an invitation from somebody who may still invite, and has
 // not blocked them since. A minor must also have received it.
 func isInvited(v entity.Viewer) bool {
-	var each []*pb.PersonStandingRequest
+	var each []*pb.PersonStatusRequest
 	for _, number := range inviters(v) {
 		if m, _ := conversation.Member(v, conversation.Name(v, number)); conversation.Can(v, m, pb.Right_INVITE) {
-			each = append(each, &pb.PersonStandingRequest{UserId: m.UserId})
+			each = append(each, &pb.PersonStatusRequest{UserId: m.UserId})
 		}
 	}
 	if len(each) == 0 {
 		return false
 	}
-	all := entity.AskAll[*pb.PersonStandingResponse](v, append(each, &pb.PersonStandingRequest{UserId: v.Caller().User}))
+	all := entity.AskAll[*pb.PersonStatusResponse](v, append(each, &pb.PersonStatusRequest{UserId: v.Caller().User}))
 	me, others := all[len(each)], all[:len(each)]
-	stands := slices.ContainsFunc(others, func(a entity.Answer[*pb.PersonStandingResponse]) bool { return a.Err == nil && !a.Reply.Blocks })
+	stands := slices.ContainsFunc(others, func(a entity.Answer[*pb.PersonStatusResponse]) bool { return a.Err == nil && !a.Reply.Blocks })
 	return stands && me.Err == nil && (!me.Reply.Minor || hasReceived(v))
 }
 
@@ -220,7 +220,7 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a refusal.
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
-	return &pb.MayAddResponse{Yes: user.DecideContact(v, other, pb.Act_INVITE) == user.ContactAllowed && !addsTooOften(v)}, nil
+	return &pb.MayAddResponse{Yes: user.DecideContact(v, other, pb.PrivacyAction_INVITE) == user.ContactAllowed && !addsTooOften(v)}, nil
 }
 
 // invited runs on the user who was invited. What they do not want to receive is dropped here.
@@ -231,7 +231,7 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.Act_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && inboxFull(tx) {
+	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.PrivacyAction_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && inboxFull(tx) {
 		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
 	}

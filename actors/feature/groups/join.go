@@ -30,7 +30,7 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 	if req.Via == 0 {
 		return nil, entity.Errorf(entity.Invalid, "via is missing: set it to the conversation whose members you want to invite")
 	}
-	page, err := entity.Ask[*pb.VouchResponse](tx, &pb.VouchRequest{ConversationId: req.Via, Cursor: req.Cursor})
+	page, err := entity.Ask[*pb.MembersToInviteResponse](tx, &pb.MembersToInviteRequest{ConversationId: req.Via, Cursor: req.Cursor})
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func filterAddable(tx *entity.Tx, users []string, via uint64) (willing []string,
 
 // membersToInvite returns a page of the people who are in a conversation with the caller. It refuses
 // channels, because their subscribers do not know each other.
-func membersToInvite(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
+func membersToInvite(v *entity.View, req *pb.MembersToInviteRequest) (*pb.MembersToInviteResponse, error) {
 	me, err := conversation.RequireMember(v)
 	switch most := conversation.MaxInvites.Of(v); {
 	case err != nil:
@@ -98,7 +98,7 @@ func membersToInvite(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, e
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
 	users = slices.DeleteFunc(users, entity.IsAssistant) // Only who names one adds it.
-	resp := &pb.VouchResponse{UserIds: users, Cursor: cursor}
+	resp := &pb.MembersToInviteResponse{UserIds: users, Cursor: cursor}
 	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
 		resp.Acquainted = conversation.AcquaintedMembers(v, me, conversation.ActiveMembers(v, users))
 	}

@@ -194,7 +194,7 @@ func mayContact(v *entity.View, from string, to *pb.Member) bool {
 	if to.UserId == "" {
 		return true
 	}
-	they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: to.UserId, Towards: from})
+	they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: to.UserId, Towards: from})
 	return err == nil && !they.Blocks && (!they.Minor || they.Knows)
 }
 
@@ -212,7 +212,7 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 	if req.Approve {
 		return &pb.DecideJoinRequestResponse{}, admit(tx, joinMethod{pb.Admission_APPROVED, row.Link}, req.UserId)
 	}
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REQUEST_DECLINED, UserId: req.UserId})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REQUEST_DECLINED, UserId: req.UserId})
 	endRequestsOf(tx, req.UserId)
 	if open, all := countRequests(tx, maxRequests); all-open < maxRequests {
 		applicants.Put(tx, applicantKey(tx, req.UserId), &pb.Applicant{UserId: req.UserId, Declined: true, Until: tx.Now().Add(declinedWait).UnixMilli()})

@@ -53,7 +53,7 @@ func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInvit
 	key := pb.InviteLinkKey{Id: info.LastLink}
 	row := &pb.InviteLink{Name: req.Name, By: me.Number, At: tx.Now().UnixMilli(), Until: req.Until, MaxUses: req.MaxUses, NeedsApproval: req.NeedsApproval}
 	links.Put(tx, key, row)
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_LINK_CREATED, UserId: me.UserId, Name: row.Name, Until: row.Until})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LINK_CREATED, UserId: me.UserId, Name: row.Name, Until: row.Until})
 	return &pb.CreateInviteLinkResponse{Link: linkItem(tx, key, row, true)}, nil
 }
 
@@ -157,7 +157,7 @@ func revokeLink(tx *entity.Tx, req *pb.RevokeInviteLinkRequest) (*pb.RevokeInvit
 		return nil, entity.Errorf(entity.NotFound, "there is no link %d that you can revoke", req.LinkId)
 	}
 	links.Delete(tx, key)
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_LINK_REVOKED, UserId: conversation.Name(tx, row.By), Name: row.Name})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LINK_REVOKED, UserId: conversation.Name(tx, row.By), Name: row.Name})
 	return &pb.RevokeInviteLinkResponse{}, nil
 }
 

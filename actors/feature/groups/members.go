@@ -55,7 +55,7 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 				}
 			}
 		default:
-			for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+			for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: after}) {
 				if !yield(key.User) {
 					return
 				}
@@ -124,7 +124,7 @@ func mayPromote(tx *entity.Tx, them *pb.Member) bool {
 }
 
 func appoint(tx *entity.Tx, user string, role pb.Role) {
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RANK_CHANGED, UserId: user, Role: role})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_RANK_CHANGED, UserId: user, Role: role})
 	conversation.SetRole(tx, user, role)
 	if !conversation.HidesMembers(tx) {
 		tx.Emit(&pb.RoleChanged{UserId: user, Role: role})

@@ -12,7 +12,7 @@ import (
 // onAgeChanged names those who have invited the user. Whom the user has invited, and who has added whom, is known
 // to the conversations.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rejudged {
+	if !changed.Rechecked {
 		return nil
 	}
 	var people []string
@@ -78,8 +78,8 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 }
 
 // beforeRecheck ends the user's invitations from some people, and takes back that these have added them.
-func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
-	unfit := user.FailingRecheck(tx, req, pb.Act_INVITE)
+func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
+	unfit := user.FailingRecheck(tx, req, pb.PrivacyAction_INVITE)
 	if len(unfit) > 0 {
 		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
 	}
@@ -101,7 +101,7 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 	}
 	for _, id := range rest {
 		if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id}); !d.GetLeft() {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.WithdrawMinorRequest{UserId: account.GetUserId()})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.RemoveMinorRequest{UserId: account.GetUserId()})
 		}
 	}
 	return &pb.UndoAddingResponse{}, nil
@@ -109,11 +109,11 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 
 // removeMinor looks to the others as if the minor had left. If they were made the owner and there is no heir,
 // the conversation is dissolved.
-func removeMinor(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
+func removeMinor(tx *entity.Tx, req *pb.RemoveMinorRequest) (*pb.RemoveMinorResponse, error) {
 	minor, here := conversation.Member(tx, req.UserId)
 	if !here || conversation.IsActiveMember(tx, req.UserId) {
-		return &pb.WithdrawMinorResponse{}, nil
+		return &pb.RemoveMinorResponse{}, nil
 	}
 	removeAsIfLeft(tx, minor)
-	return &pb.WithdrawMinorResponse{}, nil
+	return &pb.RemoveMinorResponse{}, nil
 }

@@ -28,7 +28,7 @@ const maxRemembered = 500
 
 var (
 	adders      = entity.TableBy[pb.AdderKey]()
-	dailyQuotas = entity.OneRow[pb.GroupRations]()
+	dailyQuotas = entity.OneRow[pb.GroupAddQuota]()
 )
 
 // addsTooOften reports whether the caller has used up their daily quota. An app adds people where it likes.

@@ -45,7 +45,7 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	if err := conversation.RequireGrantable(tx, me, back); err != nil {
 		return nil, err
 	}
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RESTRICTED, UserId: them.UserId, Denies: now.GetDenies(), Until: now.GetUntil()})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_RESTRICTED, UserId: them.UserId, Denies: now.GetDenies(), Until: now.GetUntil()})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Restriction = now })
 	conversation.NotifyRightsChanged(tx, them)
 	scheduleSanctionEnd(tx, banKey(tx, them.UserId))

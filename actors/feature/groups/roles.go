@@ -39,7 +39,7 @@ func createRole(tx *entity.Tx, req *pb.CreateCustomRoleRequest) (*pb.CreateCusto
 		return nil, entity.Errorf(entity.TooLarge, "a %s can have at most %d roles", conversation.Noun(info), maxRoles)
 	}
 	info.LastRole, info.Roles = role.Id, append(info.Roles, role)
-	putRoles(tx, info, pb.AdminAct_ROLE_CREATED, role)
+	putRoles(tx, info, pb.AdminLogEntry_ROLE_CREATED, role)
 	return &pb.CreateCustomRoleResponse{RoleId: role.Id}, nil
 }
 
@@ -59,7 +59,7 @@ func changeRole(tx *entity.Tx, req *pb.ChangeCustomRoleRequest) (*pb.ChangeCusto
 	}
 	info := conversation.Info.Edit(tx)
 	info.Roles[indexOfRole(info, role.Id)] = role
-	putRoles(tx, info, pb.AdminAct_ROLE_CHANGED, role)
+	putRoles(tx, info, pb.AdminLogEntry_ROLE_CHANGED, role)
 	return &pb.ChangeCustomRoleResponse{}, nil
 }
 
@@ -71,7 +71,7 @@ func deleteRole(tx *entity.Tx, req *pb.DeleteCustomRoleRequest) (*pb.DeleteCusto
 	info := conversation.Info.Edit(tx)
 	i := indexOfRole(info, role.Id)
 	info.Roles = slices.Delete(info.Roles, i, i+1)
-	putRoles(tx, info, pb.AdminAct_ROLE_DELETED, role)
+	putRoles(tx, info, pb.AdminLogEntry_ROLE_DELETED, role)
 	return &pb.DeleteCustomRoleResponse{}, nil
 }
 
@@ -145,8 +145,8 @@ func validateLine(text, what string, most int) error {
 	return nil
 }
 
-func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminAct_What, role *pb.CustomRole) {
-	conversation.Audit(tx, &pb.AdminAct{What: what, Name: role.Name, Allows: role.Allows, Denies: role.Denies})
+func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminLogEntry_What, role *pb.CustomRole) {
+	conversation.Audit(tx, &pb.AdminLogEntry{What: what, Name: role.Name, Allows: role.Allows, Denies: role.Denies})
 	conversation.Info.Put(tx, info)
 	tx.EmitAnonymous(&pb.CustomRolesChanged{})
 	reviewInviters(tx)
@@ -210,10 +210,10 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		case give && slices.Contains(them.Roles, id), !give && !conversation.HasRole(them, id), resigns && !slices.Contains(them.Roles, id):
 			continue
 		}
-		act := &pb.AdminAct{What: pb.AdminAct_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}
+		act := &pb.AdminLogEntry{What: pb.AdminLogEntry_ROLE_TAKEN, UserId: them.UserId, Name: role.Name}
 		them.Roles, them.LapsedRoles = slices.DeleteFunc(them.Roles, is), slices.DeleteFunc(them.LapsedRoles, is)
 		if changed = true; give {
-			them.Roles, raised, act.What = append(them.Roles, id), raised || len(role.Allows) > 0, pb.AdminAct_ROLE_GIVEN
+			them.Roles, raised, act.What = append(them.Roles, id), raised || len(role.Allows) > 0, pb.AdminLogEntry_ROLE_GIVEN
 			info.Roles[indexOfRole(info, id)].Given = true
 		} else if resigns && len(role.Denies) > 0 {
 			them.LapsedRoles = append(them.LapsedRoles, id)

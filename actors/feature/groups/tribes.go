@@ -8,10 +8,10 @@ import (
 
 // evict looks to the others as if the member had left. If they are the owner and there is no heir,
 // the conversation is dissolved.
-func evict(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error) {
+func evict(tx *entity.Tx, req *pb.EvictRequest) (*pb.EvictResponse, error) {
 	row, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known {
-		return &pb.TakeOutResponse{}, nil
+		return &pb.EvictResponse{}, nil
 	}
 	if m, here := conversation.Member(tx, row.UserId); here {
 		removeAsIfLeft(tx, m)
@@ -19,7 +19,7 @@ func evict(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error) {
 	if req.Expelled {
 		conversation.MarkExpelled(tx, row.UserId)
 	}
-	return &pb.TakeOutResponse{}, nil
+	return &pb.EvictResponse{}, nil
 }
 
 func removeAsIfLeft(tx *entity.Tx, m *pb.Member) {
@@ -42,7 +42,7 @@ func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, 
 // outsideTribe reports whether this is a group of a tribe that the caller is not in. It only hides the group from them:
 // the tribe has the last word when they enter.
 func outsideTribe(v entity.Viewer) bool {
-	return conversation.Of(v).Under != 0 && conversation.ParentTribeStatus(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
+	return conversation.Of(v).ParentId != 0 && conversation.ParentTribeStatus(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
 }
 
 // admittedBy returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.

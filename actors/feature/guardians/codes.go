@@ -39,7 +39,7 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	if renews {
 		ownCode.Put(tx, &pb.OwnGuardianCode{ExpiresAt: expires})
 		user.AddDataLocation(tx, entity.Name(me.Tenant, code))
-		tx.Tell(entity.Name(me.Tenant, code), &pb.OfferGuardianRequest{Code: code, UserId: me.User, DeviceId: me.Device, ExpiresAt: expires})
+		tx.Tell(entity.Name(me.Tenant, code), &pb.StoreGuardianCodeRequest{Code: code, UserId: me.User, DeviceId: me.Device, ExpiresAt: expires})
 	}
 	return &pb.InviteGuardianResponse{Code: code, ExpiresAt: expires}, nil
 }
@@ -84,9 +84,9 @@ func formatCode(n uint64) string {
 	return string(code)
 }
 
-func storeCode(tx *entity.Tx, req *pb.OfferGuardianRequest) (*pb.OfferGuardianResponse, error) {
+func storeCode(tx *entity.Tx, req *pb.StoreGuardianCodeRequest) (*pb.StoreGuardianCodeResponse, error) {
 	codes.Put(tx, &pb.GuardianCode{UserId: req.UserId, DeviceId: req.DeviceId, ExpiresAt: req.ExpiresAt})
-	return &pb.OfferGuardianResponse{}, nil
+	return &pb.StoreGuardianCodeResponse{}, nil
 }
 
 // find returns the code of the entity, unless it has expired.
@@ -145,7 +145,7 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 		return nil, entity.Errorf(entity.Conflict, "%s does not need a guardian any more", code.UserId)
 	}
 	codes.Delete(tx)
-	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.GuardRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true, CodeExpiresAt: code.ExpiresAt})
+	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.SetGuardianRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true, CodeExpiresAt: code.ExpiresAt})
 	return &pb.AcceptGuardianResponse{UserId: code.UserId}, nil
 }
 

@@ -20,7 +20,7 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 
 // beforeForgetRelation ends what the user has with an erased person, as their guardian or as their ward.
 // A minor then needs another guardian.
-func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	if key := (pb.GuardedMinorKey{User: req.User}); wards.Has(tx, key) {
 		wards.Delete(tx, key)
 		tx.Emit(&pb.WardsChanged{})

@@ -46,7 +46,7 @@ const maxWards = 20
 var wards = entity.TableBy[pb.GuardedMinorKey]()
 
 // setGuardian runs on the minor. The caller is the guardian, or somebody who was it.
-func setGuardian(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
+func setGuardian(tx *entity.Tx, req *pb.SetGuardianRequest) (*pb.SetGuardianResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func setGuardian(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error)
 	old, _ := user.Guardians.Get(tx)
 	switch {
 	case req.Begins && !user.NeedsGuardian(tx): // They are older since they made the code.
-		return &pb.GuardResponse{}, nil
+		return &pb.SetGuardianResponse{}, nil
 	case req.Begins && !useCode(tx, req.CodeExpiresAt): // They have just ended it.
-		return &pb.GuardResponse{}, nil
+		return &pb.SetGuardianResponse{}, nil
 	case !req.Begins && old.GetUserId() != guardian: // There is another guardian now.
-		return &pb.GuardResponse{}, nil
+		return &pb.SetGuardianResponse{}, nil
 	case req.Begins && old != nil && old.UserId != guardian:
 		release(tx, old.UserId, req.UserId)
 	}
@@ -66,9 +66,9 @@ func setGuardian(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error)
 		user.Guardians.Delete(tx)
 	} else {
 		user.Guardians.Put(tx, &pb.Guardian{UserId: guardian, Purposes: req.Purposes, At: tx.Now().UnixMilli()})
-		tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.WardRequest{UserId: guardian, WardId: req.UserId, Purposes: req.Purposes})
+		tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.SetWardRequest{UserId: guardian, WardId: req.UserId, Purposes: req.Purposes})
 	}
-	return &pb.GuardResponse{}, restrict(tx, req.Purposes)
+	return &pb.SetGuardianResponse{}, restrict(tx, req.Purposes)
 }
 
 // restrict ends all consents of the minor for other purposes than those that the guardian allows. If
@@ -91,7 +91,7 @@ func restrict(tx *entity.Tx, purposes []string) error {
 
 // release tells somebody that they are not the guardian of the user any more.
 func release(tx *entity.Tx, guardian, minor string) {
-	tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.WardRequest{UserId: guardian, WardId: minor, Ends: true})
+	tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.SetWardRequest{UserId: guardian, WardId: minor, Ends: true})
 }
 
 // endIfOldEnough ends the guardianship when the minor is old enough.
@@ -116,7 +116,7 @@ func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 	had := false
 	for _, w := range wards.Scan(tx, nil) {
 		had = true
-		tx.Tell(entity.User(tx.Self().Tenant, w.UserId), &pb.GuardRequest{UserId: w.UserId, GuardianId: account.GetUserId(), Ends: true})
+		tx.Tell(entity.User(tx.Self().Tenant, w.UserId), &pb.SetGuardianRequest{UserId: w.UserId, GuardianId: account.GetUserId(), Ends: true})
 	}
 	if had {
 		wards.DeleteAll(tx, nil)
@@ -127,7 +127,7 @@ func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 
 // recheckWards names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
 func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rejudged || user.IsMinor(tx) {
+	if !changed.Rechecked || user.IsMinor(tx) {
 		return nil
 	}
 	var people []string
@@ -139,7 +139,7 @@ func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
 }
 
 // setWard runs on the guardian. Only the minor's entity sends it, so the last one is right.
-func setWard(tx *entity.Tx, req *pb.WardRequest) (*pb.WardResponse, error) {
+func setWard(tx *entity.Tx, req *pb.SetWardRequest) (*pb.SetWardResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func setWard(tx *entity.Tx, req *pb.WardRequest) (*pb.WardResponse, error) {
 		wards.Put(tx, key, &pb.GuardedMinor{UserId: req.WardId, Purposes: req.Purposes, At: tx.Now().UnixMilli()})
 	}
 	tx.Emit(&pb.WardsChanged{})
-	return &pb.WardResponse{}, nil
+	return &pb.SetWardResponse{}, nil
 }
 
 func allow(tx *entity.Tx, req *pb.AllowWardRequest) (*pb.AllowWardResponse, error) {
@@ -160,7 +160,7 @@ func allow(tx *entity.Tx, req *pb.AllowWardRequest) (*pb.AllowWardResponse, erro
 	if err := validate(req.Purposes); err != nil {
 		return nil, err
 	}
-	tx.Tell(entity.User(tx.Self().Tenant, req.UserId), &pb.GuardRequest{UserId: req.UserId, Purposes: req.Purposes})
+	tx.Tell(entity.User(tx.Self().Tenant, req.UserId), &pb.SetGuardianRequest{UserId: req.UserId, Purposes: req.Purposes})
 	return &pb.AllowWardResponse{}, nil
 }
 
@@ -170,7 +170,7 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawGuardianRequest) (*pb.WithdrawGuard
 	}
 	wards.Delete(tx, pb.GuardedMinorKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)})
 	tx.Emit(&pb.WardsChanged{})
-	tx.Tell(entity.User(tx.Self().Tenant, req.UserId), &pb.GuardRequest{UserId: req.UserId, Ends: true})
+	tx.Tell(entity.User(tx.Self().Tenant, req.UserId), &pb.SetGuardianRequest{UserId: req.UserId, Ends: true})
 	return &pb.WithdrawGuardianResponse{}, nil
 }
 

@@ -47,7 +47,7 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 var (
 	enabled = policy.NewBool("live_locations", true, policy.Setting[bool]{
 		About: "lets people show the members of a conversation where they are, for a time that they choose."})
-	maxDuration = policy.NewDuration("live_longest", 24*time.Hour, policy.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = policy.NewDuration("live_max_duration", 24*time.Hour, policy.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
 
 	purpose = policy.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
@@ -198,7 +198,7 @@ func endAllShares[E entity.Message](tx *entity.Tx, _ E) error {
 
 // beforeSetDirectBlocked ends the live location of somebody who blocks the other person of a direct conversation, to whom it looks like
 // a Stop. That of the other person goes on for nobody: its end would tell them of the block.
-func beforeSetDirectBlocked(tx *entity.Tx, req *pb.ShutDirectRequest) error {
+func beforeSetDirectBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) error {
 	if m, _ := conversation.Member(tx, tx.Caller().User); req.Blocked {
 		endOf(tx, m)
 	}

@@ -23,7 +23,7 @@ func mayStart(v *entity.View, req *pb.MayStartLiveRequest) (*pb.MayStartLiveResp
 		return nil, entity.Errorf(entity.TooLarge, "you can share a live location in at most %d conversations at a time", maxOwn)
 	}
 	device := v.Caller().Device
-	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, DeadThrough: revokedThrough(v, device)}}, nil
+	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, RevokedThrough: revokedThrough(v, device)}}, nil
 }
 
 // full reports whether the user has no room for a live location in a conversation.
@@ -45,7 +45,7 @@ func revokedThrough(v entity.Viewer, device string) int64 {
 // isSourceValid reports whether nothing has happened to the user that ends a live location.
 func isSourceValid(v entity.Viewer, from *pb.LiveSource) bool {
 	return enabled.Of(v) && user.Consented(v, purpose) && len(user.Requirements(v)) == 0 && !user.IsErased(v) &&
-		revokedThrough(v, from.GetDevice()) == from.GetDeadThrough()
+		revokedThrough(v, from.GetDevice()) == from.GetRevokedThrough()
 }
 
 // note checks again what mayStart has: until now, nothing that happened to the user could find this live location.
@@ -73,7 +73,7 @@ func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersRespons
 	}
 	minor := user.IsMinor(v)
 	for _, id := range req.Among {
-		if other := v.Person(id); user.May(v, user.Requester{Caller: other, Acquainted: true, IgnoreAutoAccepted: minor}, pb.Act_SEE_LIVE).Allowed {
+		if other := v.Person(id); user.May(v, user.Requester{Caller: other, Acquainted: true, IgnoreAutoAccepted: minor}, pb.PrivacyAction_SEE_LIVE).Allowed {
 			resp.Users = append(resp.Users, other.Number)
 		}
 	}
@@ -88,7 +88,7 @@ func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
 	if !enabled.Of(v) {
 		return resp, nil
 	}
-	resp.MostSeconds = uint32(maxDuration.Of(v) / time.Second)
+	resp.MaxSeconds = uint32(maxDuration.Of(v) / time.Second)
 	for key, row := range owned.Scan(v, nil) {
 		if row.Until > v.Now().UnixMilli() {
 			resp.Live = append(resp.Live, &pb.OwnLiveResponse_Item{ConversationId: key.Conversation, Seq: row.Seq, Until: row.Until, Here: row.Device == v.Caller().Device})

@@ -175,12 +175,12 @@ func isActive(v entity.Viewer, seq uint64) bool {
 
 // list asks each sender, so that a withdrawn consent, a block and a rule count from their replies on. Whoever is left
 // out gets what everybody gets before the first point.
-func list(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
+func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.LiveNowResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.ListLiveResponse{}, v.ReadScope(v.Caller())
 	for _, s := range all(v) {
 		if s.isExpired(v) || !scope.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
 			continue

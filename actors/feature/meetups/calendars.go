@@ -69,7 +69,7 @@ func endCalendar(tx *entity.Tx, tribe uint64) {
 
 // onDeviceSignedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
 func onDeviceSignedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
-	if !e.Replaced && !e.Willing {
+	if !e.Replaced && !e.Voluntary {
 		endCalendars(tx)
 	}
 	return nil

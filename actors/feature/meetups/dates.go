@@ -36,16 +36,16 @@ func datesOf(now time.Time, req *pb.CreateMeetupRequest) ([]*pb.Meetup_Date, err
 	if err != nil {
 		return nil, err
 	}
-	dates, r := []*pb.Meetup_Date{newDate(now, first, ends)}, req.Repetition
+	dates, r := []*pb.Meetup_Date{newDate(now, first, ends)}, req.Recurrence
 	if r == nil {
 		return dates, nil
 	}
 	switch {
-	case r.Every == 0 || pb.Repetition_Every_name[int32(r.Every)] == "":
+	case r.Every == 0 || pb.Recurrence_Every_name[int32(r.Every)] == "":
 		return nil, entity.Errorf(entity.Invalid, "a repetition needs `every`: DAY, WEEK, MONTH or WEEKDAY_OF_MONTH")
 	case r.Times < 2 || r.Times > maxDates:
 		return nil, entity.Errorf(entity.Invalid, "a meetup cannot repeat for ever: say how many dates it has, from 2 to %d", maxDates)
-	case r.Every == pb.Repetition_MONTH && first.Day() > lastDayOfAllMonths:
+	case r.Every == pb.Recurrence_MONTH && first.Day() > lastDayOfAllMonths:
 		return nil, entity.Errorf(entity.Invalid, "not every month has this day: choose one up to the %dth, or repeat by the weekday", lastDayOfAllMonths)
 	}
 	interval := int(min(cmp.Or(r.Interval, 1), uint32(maxSeries/day)+1))
@@ -67,7 +67,7 @@ func newDate(now, starts, ends time.Time) *pb.Meetup_Date {
 	return d
 }
 
-// requireInTime refuses a date that its post would call off by its deletion: after message_life, or after so many seconds that are not 0.
+// requireInTime refuses a date that its post would call off by its deletion: after message_ttl, or after so many seconds that are not 0.
 func requireInTime(v entity.Viewer, d *pb.Meetup_Date, posted time.Time, seconds uint32) error {
 	if life := conversation.ExpiresBefore(v, d.EndsAt, posted, seconds); life != 0 {
 		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the meetup must be over by then", conversation.FormatDuration(life))
@@ -131,14 +131,14 @@ func instant(wall time.Time, zone *time.Location) (at time.Time, exists bool) {
 }
 
 // repeated returns the time on the clocks so many days, weeks or months later.
-func repeated(first time.Time, every pb.Repetition_Every, n int) time.Time {
+func repeated(first time.Time, every pb.Recurrence_Every, n int) time.Time {
 	const week = 7
 	switch every {
-	case pb.Repetition_DAY:
+	case pb.Recurrence_DAY:
 		return first.AddDate(0, 0, n)
-	case pb.Repetition_WEEK:
+	case pb.Recurrence_WEEK:
 		return first.AddDate(0, 0, n*week)
-	case pb.Repetition_MONTH:
+	case pb.Recurrence_MONTH:
 		return first.AddDate(0, n, 0)
 	}
 	month := first.AddDate(0, 0, 1-first.Day()).AddDate(0, n, 0)

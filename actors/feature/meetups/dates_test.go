@@ -14,22 +14,22 @@ var newYear = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func TestDates_KeepLocalTime(t *testing.T) {
 	for _, c := range []struct {
 		name, zone, starts string
-		every              pb.Repetition_Every
+		every              pb.Recurrence_Every
 		interval           uint32
 		want               []string
 	}{
-		{"the clocks go forward", "Europe/Berlin", "2026-03-28T10:00", pb.Repetition_DAY, 0, []string{"03-28 10:00 +0100", "03-29 10:00 +0200"}},
-		{"a later date in the skipped hour", "Europe/Berlin", "2026-03-28T02:30", pb.Repetition_DAY, 0, []string{"03-28 02:30 +0100", "03-29 03:30 +0200", "03-30 02:30 +0200"}},
-		{"the same west of Greenwich", "America/New_York", "2026-03-07T02:30", pb.Repetition_DAY, 0, []string{"03-07 02:30 -0500", "03-08 03:30 -0400", "03-09 02:30 -0400"}},
-		{"the first of a doubled hour", "Europe/Berlin", "2026-10-18T02:30", pb.Repetition_WEEK, 0, []string{"10-18 02:30 +0200", "10-25 02:30 +0200", "11-01 02:30 +0100"}},
-		{"the same in the south, by half an hour", "Australia/Lord_Howe", "2026-04-04T01:45", pb.Repetition_DAY, 0, []string{"04-04 01:45 +1100", "04-05 01:45 +1100", "04-06 01:45 +1030"}},
-		{"every other month", "Asia/Shanghai", "2026-10-28T19:00", pb.Repetition_MONTH, 2, []string{"10-28 19:00 +0800", "12-28 19:00 +0800", "02-28 19:00 +0800"}},
-		{"the second Tuesday", "UTC", "2026-01-13T19:00", pb.Repetition_WEEKDAY_OF_MONTH, 0, []string{"01-13 19:00 +0000", "02-10 19:00 +0000", "03-10 19:00 +0000", "04-14 19:00 +0000"}},
-		{"the last Saturday", "UTC", "2026-01-31T19:00", pb.Repetition_WEEKDAY_OF_MONTH, 0, []string{"01-31 19:00 +0000", "02-28 19:00 +0000", "03-28 19:00 +0000", "04-25 19:00 +0000", "05-30 19:00 +0000"}},
+		{"the clocks go forward", "Europe/Berlin", "2026-03-28T10:00", pb.Recurrence_DAY, 0, []string{"03-28 10:00 +0100", "03-29 10:00 +0200"}},
+		{"a later date in the skipped hour", "Europe/Berlin", "2026-03-28T02:30", pb.Recurrence_DAY, 0, []string{"03-28 02:30 +0100", "03-29 03:30 +0200", "03-30 02:30 +0200"}},
+		{"the same west of Greenwich", "America/New_York", "2026-03-07T02:30", pb.Recurrence_DAY, 0, []string{"03-07 02:30 -0500", "03-08 03:30 -0400", "03-09 02:30 -0400"}},
+		{"the first of a doubled hour", "Europe/Berlin", "2026-10-18T02:30", pb.Recurrence_WEEK, 0, []string{"10-18 02:30 +0200", "10-25 02:30 +0200", "11-01 02:30 +0100"}},
+		{"the same in the south, by half an hour", "Australia/Lord_Howe", "2026-04-04T01:45", pb.Recurrence_DAY, 0, []string{"04-04 01:45 +1100", "04-05 01:45 +1100", "04-06 01:45 +1030"}},
+		{"every other month", "Asia/Shanghai", "2026-10-28T19:00", pb.Recurrence_MONTH, 2, []string{"10-28 19:00 +0800", "12-28 19:00 +0800", "02-28 19:00 +0800"}},
+		{"the second Tuesday", "UTC", "2026-01-13T19:00", pb.Recurrence_WEEKDAY_OF_MONTH, 0, []string{"01-13 19:00 +0000", "02-10 19:00 +0000", "03-10 19:00 +0000", "04-14 19:00 +0000"}},
+		{"the last Saturday", "UTC", "2026-01-31T19:00", pb.Recurrence_WEEKDAY_OF_MONTH, 0, []string{"01-31 19:00 +0000", "02-28 19:00 +0000", "03-28 19:00 +0000", "04-25 19:00 +0000", "05-30 19:00 +0000"}},
 	} {
 		dates, err := datesOf(newYear, &pb.CreateMeetupRequest{
 			Zone: c.zone, Starts: c.starts, Ends: c.starts[:len("2026-01-01T")] + "23:00",
-			Repetition: &pb.Repetition{Every: c.every, Interval: c.interval, Times: uint32(len(c.want))},
+			Recurrence: &pb.Recurrence{Every: c.every, Interval: c.interval, Times: uint32(len(c.want))},
 		})
 		var got []string
 		for _, d := range dates {

@@ -12,7 +12,7 @@ import (
 
 // A meetup has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
-var attendanceTTL = policy.NewDuration("attendance_life", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+var attendanceTTL = policy.NewDuration("attendance_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long a tribe remembers who has answered for a meetup and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
@@ -130,15 +130,15 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 
 // notifyAttendees begins to tell all who may come on some dates, each only of their earliest.
 func (g meetup) notifyAttendees(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
-	g.walk(tx, &pb.TellGatheredRequest{Why: why}, dates)
+	g.walk(tx, &pb.NotifyAttendeesRequest{Why: why}, dates)
 }
 
 // removeNonReaders begins to withdraw the answers of those who may not read the meetup any more. Nobody is told.
 func (g meetup) removeNonReaders(tx *entity.Tx) {
-	g.walk(tx, &pb.TellGatheredRequest{Unseat: true}, g.upcoming(tx))
+	g.walk(tx, &pb.NotifyAttendeesRequest{Unseat: true}, g.upcoming(tx))
 }
 
-func (g meetup) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32) {
+func (g meetup) walk(tx *entity.Tx, req *pb.NotifyAttendeesRequest, dates []uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
 	if slices.Reverse(dates); len(dates) > 0 { // So the earlier dates are always among those that are left.
 		req.Seq, req.Dates = g.seq, dates
@@ -146,10 +146,10 @@ func (g meetup) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32)
 	}
 }
 
-func notifyPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredResponse, error) {
+func notifyPage(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (*pb.NotifyAttendeesResponse, error) {
 	g, ok := load(tx, req.Seq)
 	if !ok || len(req.Dates) == 0 || req.Unseat == (req.Why != 0) {
-		return &pb.TellGatheredResponse{}, nil
+		return &pb.NotifyAttendeesResponse{}, nil
 	}
 	d, err := g.date(req.Dates[0])
 	if err != nil {
@@ -157,7 +157,7 @@ func notifyPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRes
 	}
 	members, next := d.page(tx, req)
 	switch {
-	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
+	case req.Why == pb.PostNotice_CANCELLED: // Also who may not read it any more must not come in vain.
 	case !d.isUpcoming(tx) || !conversation.MessageExists(tx, g.seq):
 		members = nil
 	case req.Unseat:
@@ -180,11 +180,11 @@ func notifyPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRes
 	default: // Each of the others happens once to a date.
 		tx.Continue(next)
 	}
-	return &pb.TellGatheredResponse{}, nil
+	return &pb.NotifyAttendeesResponse{}, nil
 }
 
 // walkOf returns the key of a walk that an organiser can begin at will. A later one with the same reason and dates replaces it.
-func walkOf(req *pb.TellGatheredRequest) entity.Key {
+func walkOf(req *pb.NotifyAttendeesRequest) entity.Key {
 	dates := uint64(0)
 	for _, number := range req.Dates {
 		dates |= 1 << number // There are at most 53.
@@ -193,8 +193,8 @@ func walkOf(req *pb.TellGatheredRequest) entity.Key {
 }
 
 // page returns the next members whom a request concerns, and the request for those after them.
-func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Member, next *pb.TellGatheredRequest) {
-	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
+func (d date) page(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (members []*pb.Member, next *pb.NotifyAttendeesRequest) {
+	next = &pb.NotifyAttendeesRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
 	for key, ticket := range tickets.ScanAfter(tx, pb.MeetupTicketBySeqDate(d.of.seq, d.number), last) {
 		if looked++; looked > notifyBatch {

@@ -70,16 +70,16 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 		if left--; left < 0 {
 			break
 		}
-		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.PartRequest{User: tx.Person(who.UserId).Number})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ApplyMeetupBlockRequest{User: tx.Person(who.UserId).Number})
 	}
 	return nil
 }
 
-func applyBlock(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.ApplyMeetupBlockRequest) (*pb.ApplyMeetupBlockResponse, error) {
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	other, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if me == nil || other == nil {
-		return &pb.PartResponse{}, nil
+		return &pb.ApplyMeetupBlockResponse{}, nil
 	}
 	for _, pair := range [][2]*pb.Member{{me, other}, {other, me}} {
 		guest, organiser := pair[0], pair[1]
@@ -90,13 +90,13 @@ func applyBlock(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 			}
 		}
 	}
-	return &pb.PartResponse{}, nil
+	return &pb.ApplyMeetupBlockResponse{}, nil
 }
 
 // answeredBy returns the dates for which a member has answered, and perhaps those from which they were turned away.
 func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
 	for key, row := range answers.Scan(tx, pb.MeetupAnswerByMember(member)) {
-		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_TURNED_AWAY {
+		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_REMOVED_BY_ORGANISER {
 			dates = append(dates, g.on(key.Date))
 		}
 	}
@@ -146,7 +146,7 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 	for _, key := range keys {
 		d, id := g.on(key.Date), conversation.Name(tx, key.Member)
 		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && (key.Member != g.Organiser || id != tx.Caller().User) {
-			g.on(1).notify(tx, id, pb.PostNotice_CALLED_OFF) // One notice for all dates. Also if it was called off before: they may not have been told yet.
+			g.on(1).notify(tx, id, pb.PostNotice_CANCELLED) // One notice for all dates. Also if it was called off before: they may not have been told yet.
 		}
 		d.withdraw(tx, key.Member)
 	}

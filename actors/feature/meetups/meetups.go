@@ -118,7 +118,7 @@ func create(tx *entity.Tx, req *pb.CreateMeetupRequest) (*pb.CreateMeetupRespons
 		return nil, err
 	}
 	g := meetup{Meetup: &pb.Meetup{
-		Organiser: me.Number, Zone: req.Zone, Repetition: req.Repetition, Area: req.Area, Seats: req.Seats, Guests: req.Guests,
+		Organiser: me.Number, Zone: req.Zone, Recurrence: req.Recurrence, Area: req.Area, Seats: req.Seats, Guests: req.Guests,
 	}}
 	if g.Dates, err = datesOf(tx.Now(), req); err != nil {
 		return nil, err
@@ -346,7 +346,7 @@ func cancel(tx *entity.Tx, req *pb.CancelMeetupRequest) (*pb.CancelMeetupRespons
 		dates = slices.DeleteFunc(dates, func(number uint32) bool { return number != req.Date })
 	}
 	if len(dates) > 0 && me.Number != g.Organiser {
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "meetup_cancelled", To: "true"})
+		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "meetup_cancelled", To: "true"})
 	}
 	g.cancelDates(tx, dates)
 	return &pb.CancelMeetupResponse{}, nil
@@ -363,7 +363,7 @@ func (g meetup) cancelDates(tx *entity.Tx, dates []uint32) {
 	for _, number := range dates {
 		g.on(number).Cancelled = true
 	}
-	g.notifyAttendees(tx, pb.PostNotice_CALLED_OFF, dates...)
+	g.notifyAttendees(tx, pb.PostNotice_CANCELLED, dates...)
 	g.announce(tx)
 }
 

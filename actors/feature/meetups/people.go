@@ -23,7 +23,7 @@ const (
 // codeAlphabet is Crockford's: it has no letters that look like digits.
 const codeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-func attendees(v *entity.View, req *pb.MeetupPeopleRequest) (*pb.MeetupPeopleResponse, error) {
+func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttendeesResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func attendees(v *entity.View, req *pb.MeetupPeopleRequest) (*pb.MeetupPeopleRes
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.MeetupPeopleResponse{}
+	resp := &pb.MeetupAttendeesResponse{}
 	for key, ticket := range tickets.ScanAfter(v, d.withState(state), d.ticketKey(state, after)) {
 		if limit--; limit < 0 {
 			resp.Cursor = entity.Cursor(after)
@@ -62,19 +62,19 @@ func attendees(v *entity.View, req *pb.MeetupPeopleRequest) (*pb.MeetupPeopleRes
 // isAttendeeVisible asks somebody who comes. Without an answer they are left out.
 func isAttendeeVisible(v *entity.View, id string) bool {
 	seen := func(acquainted bool) bool {
-		said, _ := entity.Ask[*pb.SeenAtMeetupResponse](v, &pb.SeenAtMeetupRequest{UserId: id, Acquainted: acquainted})
+		said, _ := entity.Ask[*pb.MaySeeAttendeeResponse](v, &pb.MaySeeAttendeeRequest{UserId: id, Acquainted: acquainted})
 		return said.GetYes()
 	}
 	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most people show themselves to everybody.
 }
 
 // maySeeAttendee runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
-func maySeeAttendee(v *entity.View, req *pb.SeenAtMeetupRequest) (*pb.SeenAtMeetupResponse, error) {
-	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
-	return &pb.SeenAtMeetupResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
+func maySeeAttendee(v *entity.View, req *pb.MaySeeAttendeeRequest) (*pb.MaySeeAttendeeResponse, error) {
+	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.PrivacyAction_SEE_PROFILE).Allowed
+	return &pb.MaySeeAttendeeResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
-func removeAttendee(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
+func removeAttendee(tx *entity.Tx, req *pb.RemoveAttendeeRequest) (*pb.RemoveAttendeeResponse, error) {
 	_, g, err := requireOrganiser(tx, req.Seq, "turn people away")
 	if err != nil {
 		return nil, err
@@ -85,23 +85,23 @@ func removeAttendee(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayRespons
 	}
 	m, _ := conversation.Member(tx, req.UserId)
 	switch state := d.answerOf(tx, m.GetNumber()).GetState(); {
-	case req.Undo && state == pb.Attendance_TURNED_AWAY:
+	case req.Undo && state == pb.Attendance_REMOVED_BY_ORGANISER:
 		d.withdraw(tx, m.Number)
 		d.signal(tx, m.Number, g.Organiser)
-		return &pb.TurnAwayResponse{}, nil
-	case req.Undo || state == pb.Attendance_TURNED_AWAY:
-		return &pb.TurnAwayResponse{}, nil
+		return &pb.RemoveAttendeeResponse{}, nil
+	case req.Undo || state == pb.Attendance_REMOVED_BY_ORGANISER:
+		return &pb.RemoveAttendeeResponse{}, nil
 	case !mayCome(state):
 		return nil, entity.Errorf(entity.NotFound, "this person has not said that they may come")
 	case m.Number == g.Organiser:
 		return nil, entity.Errorf(entity.Invalid, "you cannot turn yourself away; change your answer")
 	}
 	d.withdraw(tx, m.Number)
-	d.putAnswer(tx, m.Number, &pb.MeetupAnswer{State: pb.Attendance_TURNED_AWAY})
-	d.notify(tx, m.UserId, pb.PostNotice_TURNED_AWAY)
+	d.putAnswer(tx, m.Number, &pb.MeetupAnswer{State: pb.Attendance_REMOVED_BY_ORGANISER})
+	d.notify(tx, m.UserId, pb.PostNotice_REMOVED_BY_ORGANISER)
 	d.signal(tx, m.Number, g.Organiser)
 	g.runDue(tx)
-	return &pb.TurnAwayResponse{}, nil
+	return &pb.RemoveAttendeeResponse{}, nil
 }
 
 func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error) {

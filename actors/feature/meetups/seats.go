@@ -99,7 +99,7 @@ func (g meetup) mayAttend(v entity.Viewer, reader *conversation.Reader) bool {
 // decide returns what somebody gets who has an answer, or none, and gives a new one. It is nil if they take it back.
 func (d date) decide(tx *entity.Tx, old *pb.MeetupAnswer, req *pb.AnswerMeetupRequest) (*pb.MeetupAnswer, error) {
 	switch {
-	case old.GetState() == pb.Attendance_TURNED_AWAY:
+	case old.GetState() == pb.Attendance_REMOVED_BY_ORGANISER:
 		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
 	case old.GetArrived() && d.isUpcoming(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless it was moved away since.
 		(req.State != old.State || req.Guests != old.Guests):

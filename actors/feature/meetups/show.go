@@ -41,7 +41,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	g, me := d.of, reader.Member()
 	item := &pb.MeetupItem{
 		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
-		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.isCancelled(v),
+		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Recurrence: g.Recurrence, Cancelled: d.isCancelled(v),
 		Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
 	}
 	item.Title, item.Description = parseText(post)
@@ -86,7 +86,7 @@ func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	if organiser == v.Caller().User {
 		return true
 	}
-	me, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User, Towards: organiser})
+	me, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User, Towards: organiser})
 	if err != nil || !me.Minor || me.Knows {
 		return err == nil
 	}

@@ -59,7 +59,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
-	lent, err := fetchOriginals(tx, &pb.LendRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})
+	lent, err := fetchOriginals(tx, &pb.ReadForForwardRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		return nil, cmp.Or[error](err, entity.Errorf(entity.TooLarge, "you have forwarded many messages today; try again tomorrow"))
 	}
 	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
-	taken := map[uint64]*pb.ForwardTakenRequest{}
+	taken := map[uint64]*pb.RecordCopiesRequest{}
 	for _, m := range lent.Messages {
 		content, err := conversation.Copy(tx, m.Content)
 		if err != nil {
@@ -75,11 +75,11 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		}
 		whose := m.Forwarded
 		if !slices.Contains(named, whose.By) {
-			whose = &pb.Forwarded{At: whose.At, Fleeting: whose.Fleeting}
+			whose = &pb.Forwarded{At: whose.At, Ephemeral: whose.Ephemeral}
 		}
 		seq := conversation.Send(tx, &pb.MessageSent{Content: content, Forwarded: whose, Generated: m.Generated})
 		copiedFrom.Put(tx, pb.ForwardedFromKey{Seq: seq}, &pb.ForwardedFrom{ConversationId: m.ConversationId, Seq: m.Seq})
-		of := cmp.Or(taken[m.ConversationId], &pb.ForwardTakenRequest{})
+		of := cmp.Or(taken[m.ConversationId], &pb.RecordCopiesRequest{})
 		of.Seqs, of.Copies = append(of.Seqs, m.Seq), append(of.Copies, &pb.ForwardedCopy{ConversationId: tx.Self().ID, Seq: seq})
 		taken[m.ConversationId], resp.Seqs = of, append(resp.Seqs, seq)
 	}
@@ -90,24 +90,24 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 }
 
 // fetchOriginals gets the messages from their conversation, which may be this one.
-func fetchOriginals(tx *entity.Tx, req *pb.LendRequest) (*pb.LendResponse, error) {
+func fetchOriginals(tx *entity.Tx, req *pb.ReadForForwardRequest) (*pb.ReadForForwardResponse, error) {
 	if req.ConversationId == tx.Self().ID {
 		return readForForward(tx, req)
 	}
-	return entity.Ask[*pb.LendResponse](tx, req)
+	return entity.Ask[*pb.ReadForForwardResponse](tx, req)
 }
 
 // attributableAuthors returns those authors of the messages who let the caller name them.
 func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
 	named = append(named, tx.Caller().User)
-	var each []*pb.MayNameRequest
+	var each []*pb.MayAttributeRequest
 	for _, m := range messages {
-		asked := slices.ContainsFunc(each, func(one *pb.MayNameRequest) bool { return one.UserId == m.Forwarded.By })
+		asked := slices.ContainsFunc(each, func(one *pb.MayAttributeRequest) bool { return one.UserId == m.Forwarded.By })
 		if by := m.Forwarded.By; by != "" && by != named[0] && !asked {
-			each = append(each, &pb.MayNameRequest{UserId: by})
+			each = append(each, &pb.MayAttributeRequest{UserId: by})
 		}
 	}
-	for i, one := range entity.AskAll[*pb.MayNameResponse](tx, each) {
+	for i, one := range entity.AskAll[*pb.MayAttributeResponse](tx, each) {
 		if one.Reply.GetYes() {
 			named = append(named, each[i].UserId)
 		}
@@ -115,25 +115,25 @@ func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named 
 	return named
 }
 
-func isProtected(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
+func isProtected(v *entity.View, req *pb.IsProtectedRequest) (*pb.IsProtectedResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
 		return nil, err
 	}
-	resp := &pb.BoundResponse{Yes: conversation.ProtectionApplies(v, me, req.Seq)}
+	resp := &pb.IsProtectedResponse{Yes: conversation.ProtectionApplies(v, me, req.Seq)}
 	if conversation.HasPosts(v) && conversation.MessageExists(v, req.Seq) {
-		resp.Fleeting = conversation.IsEphemeral(v.Event(req.Seq).Body.(*pb.MessageSent))
+		resp.Ephemeral = conversation.IsEphemeral(v.Event(req.Seq).Body.(*pb.MessageSent))
 	}
 	return resp, nil
 }
 
 // mayAttribute runs on the author.
-func mayAttribute(v *entity.View, _ *pb.MayNameRequest) (*pb.MayNameResponse, error) {
+func mayAttribute(v *entity.View, _ *pb.MayAttributeRequest) (*pb.MayAttributeResponse, error) {
 	other := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
-	return &pb.MayNameResponse{Yes: user.May(v, other, pb.Act_CREDIT).Allowed}, nil
+	return &pb.MayAttributeResponse{Yes: user.May(v, other, pb.PrivacyAction_CREDIT).Allowed}, nil
 }
 
-func readForForward(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
+func readForForward(v entity.Viewer, req *pb.ReadForForwardRequest) (*pb.ReadForForwardResponse, error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func readForForward(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, err
 	case len(req.Seqs) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be forwarded at a time", most)
 	}
-	lent, scope, files := &pb.LendResponse{}, v.ReadScope(v.Caller()), 0
+	lent, scope, files := &pb.ReadForForwardResponse{}, v.ReadScope(v.Caller()), 0
 	for _, seq := range req.Seqs {
 		message, err := copyOf(v, seq, scope)
 		if err != nil {
@@ -189,7 +189,7 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 	}
 	lent := &pb.ForwardedMessage{
 		ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Generated: sent.Generated.CloneVT(),
-		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Fleeting: sent.AutoDeleteSeconds != 0},
+		Forwarded: &pb.Forwarded{By: message.By, At: message.At, Ephemeral: sent.AutoDeleteSeconds != 0},
 	}
 	if from, ok := copiedFrom.Get(v, pb.ForwardedFromKey{Seq: seq}); ok {
 		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded
@@ -217,7 +217,7 @@ func tellConversation(tx *entity.Tx, conversationID uint64, req entity.Message) 
 // recordCopies runs in the conversation of the originals, and stores where the new copies are. The
 // caller is the person who made them, who may not be a member here. If an original no
 // longer exists, or the caller has forwarded it too often, its copy is revoked.
-func recordCopies(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenResponse, error) {
+func recordCopies(tx *entity.Tx, req *pb.RecordCopiesRequest) (*pb.RecordCopiesResponse, error) {
 	var refused []*pb.ForwardedCopy
 	for i, seq := range req.Seqs {
 		if row := copies.Edit(tx, copiesKey(tx, seq)); !mayHaveCopies(tx, seq) || len(row.Copies) >= maxCopies {
@@ -228,7 +228,7 @@ func recordCopies(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenR
 		}
 	}
 	retractCopies(tx, refused, false)
-	return &pb.ForwardTakenResponse{}, nil
+	return &pb.RecordCopiesResponse{}, nil
 }
 
 // retractCopies has copies taken back, with as few tells as possible: those for one conversation go one at a time.
@@ -239,7 +239,7 @@ func retractCopies(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(in)) {
 		for seqs := range slices.Chunk(in[id], conversation.RevokeBatch) {
-			tellConversation(tx, id, &pb.TakeBackRequest{Seqs: seqs, OnlyName: onlyName})
+			tellConversation(tx, id, &pb.RevokeCopiesRequest{Seqs: seqs, OnlyName: onlyName})
 		}
 	}
 }
@@ -261,7 +261,7 @@ func wasCleared(v entity.Viewer, seq uint64) bool {
 
 // revokeCopies runs in the conversation of some copies, and revokes them. The events do not name
 // the person who revoked the original, because they may not be a member here.
-func revokeCopies(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
+func revokeCopies(tx *entity.Tx, req *pb.RevokeCopiesRequest) (*pb.RevokeCopiesResponse, error) {
 	for _, seq := range req.Seqs {
 		switch {
 		case !req.OnlyName:
@@ -272,7 +272,7 @@ func revokeCopies(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse,
 			tx.Rewrite(seq, sent)
 		}
 	}
-	return &pb.TakeBackResponse{}, nil
+	return &pb.RevokeCopiesResponse{}, nil
 }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
@@ -308,24 +308,24 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 // revokeAllCopies begins to revoke the copies of a range of messages, if there are any.
 func revokeAllCopies(tx *entity.Tx, from, through uint64) {
 	for key := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: from}, pb.ForwardedCopiesKey{Seq: through + 1}) {
-		tx.Continue(&pb.TakeBackPageRequest{From: key.Seq, Through: through})
+		tx.Continue(&pb.RevokeCopiesPageRequest{From: key.Seq, Through: through})
 		return
 	}
 }
 
-func revokeCopiesPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageResponse, error) {
+func revokeCopiesPage(tx *entity.Tx, req *pb.RevokeCopiesPageRequest) (*pb.RevokeCopiesPageResponse, error) {
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: req.From}, pb.ForwardedCopiesKey{Seq: req.Through + 1}) {
 		if looked++; looked > scanBatch || len(found) >= revokeCopiesBatch {
-			tx.Continue(&pb.TakeBackPageRequest{From: key.Seq, Through: req.Through})
+			tx.Continue(&pb.RevokeCopiesPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}
 		copies.Delete(tx, key)
 		found = append(found, row.Copies...)
 	}
 	retractCopies(tx, found, false)
-	return &pb.TakeBackPageResponse{}, nil
+	return &pb.RevokeCopiesPageResponse{}, nil
 }
 
 // beforeForgetPerson looks for copies of an erased person's messages. They name their author, and may have
@@ -333,13 +333,13 @@ func revokeCopiesPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackP
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
 		if copies.Any(tx, nil) {
-			tx.Continue(&pb.DisownPageRequest{Member: m.Number})
+			tx.Continue(&pb.EraseCopiesPageRequest{Member: m.Number})
 		}
 	}
 	return nil
 }
 
-func eraseCopiesPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageResponse, error) {
+func eraseCopiesPage(tx *entity.Tx, req *pb.EraseCopiesPageRequest) (*pb.EraseCopiesPageResponse, error) {
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {
@@ -350,10 +350,10 @@ func eraseCopiesPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageRe
 			}
 		}
 		if looked++; looked == scanBatch || len(found) >= revokeCopiesBatch {
-			tx.Continue(&pb.DisownPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
+			tx.Continue(&pb.EraseCopiesPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
 			break
 		}
 	}
 	retractCopies(tx, found, !conversation.EraseMessages.Of(tx))
-	return &pb.DisownPageResponse{}, nil
+	return &pb.EraseCopiesPageResponse{}, nil
 }

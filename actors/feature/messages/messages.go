@@ -26,7 +26,9 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Query(limits),
 
 	entity.Command(forward),
-	entity.Query(func(v *entity.View, req *pb.LendRequest) (*pb.LendResponse, error) { return readForForward(v, req) }),
+	entity.Query(func(v *entity.View, req *pb.ReadForForwardRequest) (*pb.ReadForForwardResponse, error) {
+		return readForForward(v, req)
+	}),
 	entity.Query(isProtected),
 	entity.Query(mayAttribute),
 	entity.Command(recordCopies),
@@ -166,7 +168,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be deleted at a time", most)
 	}
 	readable := entity.ReadScope{Intervals: reader.Readable}
-	deleted := &pb.DialogHidRequest{ConversationId: req.ConversationId}
+	deleted := &pb.SyncHiddenRequest{ConversationId: req.ConversationId}
 	for _, seq := range req.Seqs {
 		_, sent, err := conversation.MessageWithin(tx, seq, readable)
 		if err != nil {

@@ -24,14 +24,14 @@ func setDiscreet(tx *entity.Tx, req *pb.SetDiscreetRequest) (*pb.SetDiscreetResp
 		return nil, err
 	}
 	if conversation.SetDiscreet(tx, me, req.On) {
-		tx.Tell(tx.Caller().Ref(), &pb.DiscreetChosenRequest{ConversationId: tx.Self().ID})
+		tx.Tell(tx.Caller().Ref(), &pb.SyncDiscreetRequest{ConversationId: tx.Self().ID})
 	}
 	return &pb.SetDiscreetResponse{}, nil
 }
 
-func syncDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) (*pb.DiscreetChosenResponse, error) {
+func syncDiscreet(tx *entity.Tx, req *pb.SyncDiscreetRequest) (*pb.SyncDiscreetResponse, error) {
 	tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
-	return &pb.DiscreetChosenResponse{}, nil
+	return &pb.SyncDiscreetResponse{}, nil
 }
 
 func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedResponse, error) {
@@ -57,7 +57,7 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 		return resp, nil // Nothing changes, so there is no event.
 	}
 	if req.On && info.Type == pb.Conversation_DIRECT {
-		info.WishedAt = append(info.WishedAt, tx.Head().Seq+1)
+		info.ProtectedSeqs = append(info.ProtectedSeqs, tx.Head().Seq+1)
 	}
 	conversation.Info.Put(tx, info)
 	tx.Emit(&pb.ProtectionChanged{On: req.On, Protected: resp.Protected})

@@ -22,15 +22,15 @@ const (
 	maxScanned = 1000
 )
 
-var districtUsers = entity.TableBy[pb.StandingKey]()
+var districtUsers = entity.TableBy[pb.DistrictPersonKey]()
 
-func updateDistrict(tx *entity.Tx, req *pb.StandRequest) (*pb.StandResponse, error) {
-	if key := (pb.StandingKey{Area: geo.Area(req.Area).Order(), User: req.User}); req.UserId == "" {
+func updateDistrict(tx *entity.Tx, req *pb.UpdateDistrictRequest) (*pb.UpdateDistrictResponse, error) {
+	if key := (pb.DistrictPersonKey{Area: geo.Area(req.Area).Order(), User: req.User}); req.UserId == "" {
 		districtUsers.Delete(tx, key)
 	} else {
-		districtUsers.Put(tx, key, &pb.Standing{UserId: req.UserId})
+		districtUsers.Put(tx, key, &pb.DistrictPerson{UserId: req.UserId})
 	}
-	return &pb.StandResponse{}, nil
+	return &pb.UpdateDistrictResponse{}, nil
 }
 
 // around goes through the areas in their order. In each it begins at the caller's number, so that a stadium does not
@@ -39,7 +39,7 @@ func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 	resp, me := &pb.AroundResponse{}, v.Caller().Number
 	full := func() bool { return len(resp.UserIds) >= int(req.Limit) }
 	take := func(area, from, to uint64) {
-		for _, row := range districtUsers.ScanRange(v, pb.StandingKey{Area: area, User: from}, pb.StandingKey{Area: area, User: to}) {
+		for _, row := range districtUsers.ScanRange(v, pb.DistrictPersonKey{Area: area, User: from}, pb.DistrictPersonKey{Area: area, User: to}) {
 			if resp.UserIds = append(resp.UserIds, row.UserId); full() {
 				return
 			}
@@ -58,19 +58,19 @@ func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 
 // firstArea returns the order of the first area of a span in which somebody stands, or 0.
 func firstArea(v *entity.View, first, last uint64) uint64 {
-	for key := range districtUsers.ScanRange(v, pb.StandingKey{Area: first}, pb.StandingKey{Area: last + 1}) {
+	for key := range districtUsers.ScanRange(v, pb.DistrictPersonKey{Area: first}, pb.DistrictPersonKey{Area: last + 1}) {
 		return key.Area
 	}
 	return 0
 }
 
 // getArea runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
-func getArea(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
+func getArea(v *entity.View, req *pb.GetNearbyAreaRequest) (*pb.GetNearbyAreaResponse, error) {
 	row := currentRow(v)
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {
-		return &pb.OneNearbyResponse{}, nil
+		return &pb.GetNearbyAreaResponse{}, nil
 	}
-	resp := &pb.OneNearbyResponse{Area: uint64(parseArea(row.Area))}
+	resp := &pb.GetNearbyAreaResponse{Area: uint64(parseArea(row.Area))}
 	if len(req.Tags) > 0 {
 		resp.Shared = common(req.Tags, matched(v))
 	}
@@ -177,7 +177,7 @@ func (s *search) lookAt(id string) {
 	if !user.MayKnowWhere(s.View, s.Person(id)) {
 		return
 	}
-	if said, _ := entity.Ask[*pb.OneNearbyResponse](s, &pb.OneNearbyRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
+	if said, _ := entity.Ask[*pb.GetNearbyAreaResponse](s, &pb.GetNearbyAreaRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
 		if km, near := geo.DistanceBand(s.from, geo.Area(said.Area)); near {
 			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km, Shared: said.Shared})
 		}

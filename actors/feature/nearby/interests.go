@@ -30,7 +30,7 @@ var (
 	interestsPurpose = policy.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
 
 	interests = entity.OneRow[pb.OwnInterests]()
-	added     = entity.OneRow[pb.AddedInterests]()
+	added     = entity.OneRow[pb.InterestQuota]()
 )
 
 func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsResponse, error) {

@@ -51,7 +51,7 @@ var (
 	enabled = policy.NewBool("nearby", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
 		About:    "lets adults show themselves to people nearby, who then know in which area they are."})
-	maxDuration = policy.NewDuration("nearby_longest", 24*time.Hour, policy.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = policy.NewDuration("nearby_max_duration", 24*time.Hour, policy.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
 	maxShows = policy.NewInt("nearby_shows_per_day", 24, policy.Setting[int]{Unit: "times", Min: 1, Max: 1000,
 		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
@@ -68,8 +68,8 @@ const (
 )
 
 var (
-	shown = entity.OneRow[pb.Shown]()
-	shows = entity.OneRow[pb.Shows]()
+	shown = entity.OneRow[pb.NearbyPosition]()
+	shows = entity.OneRow[pb.NearbyQuota]()
 )
 
 func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, error) {
@@ -86,7 +86,7 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 		if err := cmp.Or(err, countShow(tx)); err != nil {
 			return nil, err
 		}
-		row = &pb.Shown{Area: area.String(), Device: tx.Caller().Device}
+		row = &pb.NearbyPosition{Area: area.String(), Device: tx.Caller().Device}
 	}
 	row.Until = tx.Now().Add(cmp.Or(time.Duration(req.Minutes)*time.Minute, min(defaultDuration, most))).UnixMilli()
 	putRow(tx, row)
@@ -184,13 +184,13 @@ func hide(tx *entity.Tx, _ *pb.HideNearbyRequest) (*pb.HideNearbyResponse, error
 }
 
 // tick may run early.
-func tick(tx *entity.Tx, _ *pb.SettleNearbyRequest) (*pb.SettleNearbyResponse, error) {
+func tick(tx *entity.Tx, _ *pb.TickNearbyRequest) (*pb.TickNearbyResponse, error) {
 	if row := currentRow(tx); row != nil {
 		putRow(tx, row)
 	} else {
 		end(tx)
 	}
-	return &pb.SettleNearbyResponse{}, nil
+	return &pb.TickNearbyResponse{}, nil
 }
 
 func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, error) {
@@ -203,25 +203,25 @@ func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, e
 	row := currentRow(v)
 	return &pb.NearbyStateResponse{
 		Offered: true, Area: row.GetArea(), Until: row.GetUntil(), Here: row != nil && row.Device == v.Caller().Device, NextAt: row.GetNextAt(),
-		MostMinutes: uint32(maxDuration.Of(v) / time.Minute),
+		MaxMinutes: uint32(maxDuration.Of(v) / time.Minute),
 	}, nil
 }
 
 // currentRow returns a copy of the user's row as it is if no timer is late, or nil if they are hidden. A row that would last
 // longer than any may was written by a clock that was ahead, or under another policy.
-func currentRow(v entity.Viewer) *pb.Shown {
+func currentRow(v entity.Viewer) *pb.NearbyPosition {
 	row, ok := shown.Get(v)
 	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > maxDuration.Of(v)+tickInterval || !enabled.Of(v) {
 		return nil
 	}
 	if row.NextArea != "" && row.NextAt <= v.Now().UnixMilli() {
-		return &pb.Shown{Area: row.NextArea, Until: row.Until, Device: row.Device}
+		return &pb.NearbyPosition{Area: row.NextArea, Until: row.Until, Device: row.Device}
 	}
 	return row.CloneVT()
 }
 
 // putRow stores the user's row, tells the districts if its area is new, and sets the timer.
-func putRow(tx *entity.Tx, row *pb.Shown) {
+func putRow(tx *entity.Tx, row *pb.NearbyPosition) {
 	if old, was := shown.Get(tx); old.GetArea() != row.Area {
 		if was {
 			tellDistrict(tx, old.Area, "")
@@ -229,7 +229,7 @@ func putRow(tx *entity.Tx, row *pb.Shown) {
 		tellDistrict(tx, row.Area, user.Accounts.Edit(tx).UserId)
 	}
 	shown.Put(tx, row)
-	tx.TellAt(nil, time.UnixMilli(min(cmp.Or(row.NextAt, row.Until), row.Until)), &pb.SettleNearbyRequest{})
+	tx.TellAt(nil, time.UnixMilli(min(cmp.Or(row.NextAt, row.Until), row.Until)), &pb.TickNearbyRequest{})
 }
 
 // end hides the user. No trace leads to the district, because traces would be a trail: it is told now or never.
@@ -237,14 +237,14 @@ func end(tx *entity.Tx) {
 	if row, ok := shown.Get(tx); ok {
 		tellDistrict(tx, row.Area, "")
 		shown.Delete(tx)
-		tx.CancelTimer(nil, &pb.SettleNearbyRequest{})
+		tx.CancelTimer(nil, &pb.TickNearbyRequest{})
 		tx.Emit(&pb.NearbyChanged{})
 	}
 }
 
 func tellDistrict(tx *entity.Tx, text, userID string) {
 	area := parseArea(text)
-	tx.Tell(entity.Cell(tx.Self().Tenant, area.District()), &pb.StandRequest{Area: uint64(area), User: tx.Self().ID, UserId: userID})
+	tx.Tell(entity.Cell(tx.Self().Tenant, area.District()), &pb.UpdateDistrictRequest{Area: uint64(area), User: tx.Self().ID, UserId: userID})
 }
 
 // parseArea returns the area of a row. It is text there, so that people can use the copy of their data.

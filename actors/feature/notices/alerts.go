@@ -14,7 +14,7 @@ import (
 // But others decide what a notice says, and could make it seem new again and again. So alerts are also counted in a row of their own,
 // which only the user can empty: by looking, or by blocking. Beyond its limits a notice is silent.
 
-var unseenAlerts = entity.OneRow[pb.UnheededRings]()
+var unseenAlerts = entity.OneRow[pb.UnseenAlerts]()
 
 const (
 	// alertInterval is the time after which an unread notice alerts again, and meetupAlertInterval that of a meetup, which may begin soon.
@@ -34,34 +34,34 @@ func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 	if old.Date != 0 {
 		wait = meetupAlertInterval
 	}
-	switch left := time.UnixMilli(old.RingsAt).Sub(now); {
+	switch left := time.UnixMilli(old.AlertAt).Sub(now); {
 	case left.Abs() > wait: // If it is that far ahead, the clock was wrong.
 		return now.UnixMilli()
 	case left > 0:
-		return old.RingsAt
+		return old.AlertAt
 	}
-	return old.RingsAt + wait.Milliseconds()
+	return old.AlertAt + wait.Milliseconds()
 }
 
 // outranks reports whether a reason says more than an unread notice with another one.
 func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	if old.Date != 0 {
-		return why == pb.PostNotice_CALLED_OFF || why == pb.PostNotice_SEATED || why == pb.PostNotice_TURNED_AWAY
+		return why == pb.PostNotice_CANCELLED || why == pb.PostNotice_SEATED || why == pb.PostNotice_REMOVED_BY_ORGANISER
 	}
 	return why > old.Why && !old.Withdrawn
 }
 
 // spendAlert counts an alert for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
 func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
-	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
+	ring, most := &pb.UnseenAlerts_Alert{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
 	switch why := cause.Why; {
 	case why == pb.PostNotice_REPLIED: // Both may be muted, so they do not count against mentions.
 		ring.Why = pb.PostNotice_COMMENTED
-	case (why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_REPORTED) && !anew, why == pb.PostNotice_PLEADED, // A second one says nothing new.
+	case (why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_REPORTED) && !anew, why == pb.PostNotice_REMOVAL_REQUESTED, // A second one says nothing new.
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
 	}
-	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Rings, func(r *pb.UnheededRings_Ring) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow })
+	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Alerts, func(r *pb.UnseenAlerts_Alert) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow })
 	byOne, here, all := 0, 0, 0
 	for _, r := range rings {
 		if r.Why != ring.Why {
@@ -81,24 +81,24 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 	case here >= most || all >= maxAlerts:
 		return false
 	}
-	unseenAlerts.Put(tx, &pb.UnheededRings{Rings: append(rings, ring), EndsAt: tx.Now().Add(alertWindow).UnixMilli()})
+	unseenAlerts.Put(tx, &pb.UnseenAlerts{Alerts: append(rings, ring), EndsAt: tx.Now().Add(alertWindow).UnixMilli()})
 	return true
 }
 
 // acknowledge returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one alerts at once.
 func acknowledge(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
-	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
+	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
 	n = n.CloneVT()
-	n.RingsAt = 0
+	n.AlertAt = 0
 	return n
 }
 
-func clearAlerts(tx *entity.Tx, which func(*pb.UnheededRings_Ring) bool) {
+func clearAlerts(tx *entity.Tx, which func(*pb.UnseenAlerts_Alert) bool) {
 	row := unseenAlerts.Edit(tx)
-	if !slices.ContainsFunc(row.Rings, which) {
+	if !slices.ContainsFunc(row.Alerts, which) {
 		return
 	}
-	if row.Rings = slices.DeleteFunc(row.Rings, which); len(row.Rings) > 0 {
+	if row.Alerts = slices.DeleteFunc(row.Alerts, which); len(row.Alerts) > 0 {
 		unseenAlerts.Put(tx, row)
 	} else {
 		unseenAlerts.Delete(tx)

@@ -50,7 +50,7 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 // onPersonBlocked withdraws what somebody has caused, and nothing else.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	mark := userHash(tx, who.UserId)
-	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.Mark == mark })
+	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.Mark == mark })
 	for _, row := range user.PostNotices.Scan(tx, nil) {
 		withdraw(tx, row, func(c *pb.PostNotice_Cause) bool { return c.Mark == mark })
 	}

@@ -23,7 +23,7 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.After(onPersonBlocked),
 }}
 
-var _ = policy.NewDuration("activity_life", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
+var _ = policy.NewDuration("activity_ttl", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
 
 const (
@@ -62,14 +62,14 @@ func isPersonal(why pb.PostNotice_Why) bool { return why <= pb.PostNotice_MENTIO
 
 // renew completes a new notice, which takes the place of an old one. That may be nil.
 func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
-	row.At, row.Unread, row.RingsAt = tx.Now().UnixMilli(), true, old.GetRingsAt()
+	row.At, row.Unread, row.AlertAt = tx.Now().UnixMilli(), true, old.GetAlertAt()
 	if old.GetUnread() && row.Date == 0 { // Of a date only the latest is true.
 		row.Causes = slices.Clone(old.Causes)
 	}
 	add(row, cause)
 	at := alertTime(tx.Now(), old, cause.Why)
-	if planned := at == row.RingsAt && at > row.At; !planned && spendAlert(tx, row, cause, old.GetWithdrawn()) {
-		row.RingsAt = at
+	if planned := at == row.AlertAt && at > row.At; !planned && spendAlert(tx, row, cause, old.GetWithdrawn()) {
+		row.AlertAt = at
 	}
 }
 
@@ -89,7 +89,7 @@ func evictOldest(tx *entity.Tx, place uint64) {
 	}
 	trim(nil, maxPerSource, (*pb.PostNotice).GetWithdrawn)
 	trim(pb.PostNoticeByConversation(place), maxPerSource, func(n *pb.PostNotice) bool {
-		return !n.Withdrawn && (isPersonal(n.Why) || n.Why == pb.PostNotice_PLEADED)
+		return !n.Withdrawn && (isPersonal(n.Why) || n.Why == pb.PostNotice_REMOVAL_REQUESTED)
 	})
 	trim(nil, maxNotices, func(n *pb.PostNotice) bool { return !n.Withdrawn })
 }
@@ -107,7 +107,7 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 // forClient returns a notice as clients get it.
 func forClient(row *pb.PostNotice) *pb.PostNotice {
 	row = row.CloneVT()
-	row.Causes, row.RingsAt = nil, 0
+	row.Causes, row.AlertAt = nil, 0
 	return row
 }
 
@@ -131,7 +131,7 @@ func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivityS
 	meant := func(place, seq uint64) bool {
 		return req.ConversationId == 0 || place == req.ConversationId && seq == req.Seq
 	}
-	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return meant(r.ConversationId, r.Seq) })
+	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return meant(r.ConversationId, r.Seq) })
 	marked := false
 	for key, row := range user.PostNotices.Scan(tx, nil) {
 		if row.Unread && meant(row.ConversationId, row.Seq) {

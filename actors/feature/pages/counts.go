@@ -42,11 +42,11 @@ func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCount
 
 // onDialogJoined and onDialogLeft run on the follower.
 func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
-	key := pb.FollowedKey{Conversation: said.ConversationId}
+	key := pb.FollowedPersonKey{Conversation: said.ConversationId}
 	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || user.Followed.Has(tx, key) {
 		return nil
 	}
-	user.Followed.Put(tx, key, &pb.Followed{UserId: said.PageOf})
+	user.Followed.Put(tx, key, &pb.FollowedPerson{UserId: said.PageOf})
 	row := user.FollowCounts.Edit(tx)
 	row.Followed++
 	user.FollowCounts.Put(tx, row)
@@ -54,7 +54,7 @@ func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 }
 
 func onDialogLeft(tx *entity.Tx, said *pb.DialogLeft) error {
-	key := pb.FollowedKey{Conversation: said.ConversationId}
+	key := pb.FollowedPersonKey{Conversation: said.ConversationId}
 	if !user.Followed.Has(tx, key) {
 		return nil
 	}

@@ -16,27 +16,27 @@ var (
 )
 
 var (
-	accessRows       = entity.TableBy[pb.PageDoorKey]()
-	pendingFollowers = entity.TableBy[pb.AskingFollowerKey]() // has those whose request the owner hears of
-	blockCounts      = entity.OneRow[pb.PageShuts]()
+	accessRows       = entity.TableBy[pb.PageAccessKey]()
+	pendingFollowers = entity.TableBy[pb.PendingFollowerKey]() // has those whose request the owner hears of
+	blockCounts      = entity.OneRow[pb.PageBlockCount]()
 )
 
-func accessKey(v entity.Viewer, id string) pb.PageDoorKey {
-	return pb.PageDoorKey{User: entity.UserNumber(v.Self().Tenant, id)}
+func accessKey(v entity.Viewer, id string) pb.PageAccessKey {
+	return pb.PageAccessKey{User: entity.UserNumber(v.Self().Tenant, id)}
 }
 
 // isRequestVisible reports whether the owner of the page hears of somebody's request.
-func isRequestVisible(access *pb.PageDoor) bool { return access.GetAsked() && !access.GetQuiet() }
+func isRequestVisible(access *pb.PageAccess) bool { return access.GetAsked() && !access.GetQuiet() }
 
 // putAccess stores what has become of somebody, and updates the owner's list of requests.
-func putAccess(tx *entity.Tx, id string, access *pb.PageDoor) {
+func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	key := accessKey(tx, id)
-	switch waits := pendingFollowers.Has(tx, pb.AskingFollowerKey(key)); {
+	switch waits := pendingFollowers.Has(tx, pb.PendingFollowerKey(key)); {
 	case isRequestVisible(access) && !waits:
-		pendingFollowers.Put(tx, pb.AskingFollowerKey(key), &pb.AskingFollower{UserId: id, At: tx.Now().UnixMilli()})
+		pendingFollowers.Put(tx, pb.PendingFollowerKey(key), &pb.PendingFollower{UserId: id, At: tx.Now().UnixMilli()})
 		changed(tx)
 	case !isRequestVisible(access) && waits:
-		pendingFollowers.Delete(tx, pb.AskingFollowerKey(key))
+		pendingFollowers.Delete(tx, pb.PendingFollowerKey(key))
 		changed(tx)
 	}
 	switch known := accessRows.Has(tx, key); {
@@ -53,15 +53,15 @@ func putAccess(tx *entity.Tx, id string, access *pb.PageDoor) {
 // trace makes this page known to somebody who may have no other row that names it, so that it forgets
 // them when they are erased.
 func trace(tx *entity.Tx, id string) {
-	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LeadToPageRequest{UserId: id, ConversationId: tx.Self().ID})
+	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LinkPageRequest{UserId: id, ConversationId: tx.Self().ID})
 }
 
-func link(tx *entity.Tx, req *pb.LeadToPageRequest) (*pb.LeadToPageResponse, error) {
+func link(tx *entity.Tx, req *pb.LinkPageRequest) (*pb.LinkPageResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
 	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
-	return &pb.LeadToPageResponse{}, nil
+	return &pb.LinkPageResponse{}, nil
 }
 
 func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
@@ -74,7 +74,7 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	}
 	// A block can come between the question and this Step. Then the question is another one, too.
 	since, _ := blockCounts.Get(tx)
-	said, err := entity.Ask[*pb.ApproachPageResponse](tx, &pb.ApproachPageRequest{UserId: req.UserId, ConversationId: req.ConversationId, Shuts: since.GetCount()})
+	said, err := entity.Ask[*pb.CheckPageAccessResponse](tx, &pb.CheckPageAccessRequest{UserId: req.UserId, ConversationId: req.ConversationId, Generation: since.GetCount()})
 	access := accessRows.Edit(tx, accessKey(tx, me))
 	switch {
 	case err != nil:
@@ -161,25 +161,25 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 }
 
 // checkAccess runs on the person whom somebody wants to follow.
-func checkAccess(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResponse, error) {
+func checkAccess(v *entity.View, req *pb.CheckPageAccessRequest) (*pb.CheckPageAccessResponse, error) {
 	who, err := visitor(v, req.UserId, req.ConversationId)
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ApproachPageResponse{Sees: user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}
-	switch user.DecideContact(v, who, pb.Act_FOLLOW) {
+	resp := &pb.CheckPageAccessResponse{Sees: user.May(v, who, pb.PrivacyAction_SEE_FOLLOWS).Allowed}
+	switch user.DecideContact(v, who, pb.PrivacyAction_FOLLOW) {
 	case user.ContactAllowed:
 		resp.Follows = true
 	case user.ContactNeedsRequest:
 		resp.Asks = true
 	}
-	said, err := entity.Ask[*pb.AvoidsResponse](v, &pb.AvoidsRequest{UserId: req.UserId})
+	said, err := entity.Ask[*pb.HasBlockedResponse](v, &pb.HasBlockedRequest{UserId: req.UserId})
 	resp.Avoids = said.GetYes()
 	return resp, err
 }
 
-func hasBlocked(v *entity.View, req *pb.AvoidsRequest) (*pb.AvoidsResponse, error) {
-	return &pb.AvoidsResponse{Yes: user.HasBlocked(v, v.Person(req.UserId))}, nil
+func hasBlocked(v *entity.View, req *pb.HasBlockedRequest) (*pb.HasBlockedResponse, error) {
+	return &pb.HasBlockedResponse{Yes: user.HasBlocked(v, v.Person(req.UserId))}, nil
 }
 
 // requireOwn returns an error if the caller, on whose page this runs, has none yet, or names
@@ -233,7 +233,7 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 // onPersonBlocked tells the pages of both people, whether they exist or not.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	me, t := tx.Caller().User, tx.Self().Tenant
-	for _, shut := range []*pb.ShutPageRequest{{Owner: me, UserId: who.UserId}, {Owner: who.UserId, UserId: me}} {
+	for _, shut := range []*pb.ApplyPageBlockRequest{{Owner: me, UserId: who.UserId}, {Owner: who.UserId, UserId: me}} {
 		tx.Tell(entity.Conversation(t, tx.PageNumber(shut.Owner)), shut)
 	}
 	return nil
@@ -241,7 +241,7 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 
 // applyBlock ends what somebody is to this page. If the owner has blocked them, they find what somebody
 // finds who was removed, or whose request is not answered.
-func applyBlock(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.ApplyPageBlockRequest) (*pb.ApplyPageBlockResponse, error) {
 	row := blockCounts.Edit(tx)
 	row.Count++
 	blockCounts.Put(tx, row)
@@ -251,7 +251,7 @@ func applyBlock(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, e
 		access.Asked, access.Quiet = req.UserId != tx.Caller().User, true
 		putAccess(tx, req.UserId, access)
 	}
-	return &pb.ShutPageResponse{}, nil
+	return &pb.ApplyPageBlockResponse{}, nil
 }
 
 // beforeForgetPerson makes the page count again without an erased person. If that is the owner, groups

@@ -11,7 +11,7 @@ import (
 const reviewBatch = 50
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rejudged {
+	if !changed.Rechecked {
 		return nil
 	}
 	if page, has := ownPage(tx); has {
@@ -41,7 +41,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 	if req.Followers {
 		people, next.Cursor = conversation.MembersAfter(tx, after, limit)
 	} else {
-		people, next.Cursor = user.TakePeople(pendingFollowers.ScanAfter(tx, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
+		people, next.Cursor = user.TakePeople(pendingFollowers.ScanAfter(tx, nil, pb.PendingFollowerKey{User: after}), limit, func(k pb.PendingFollowerKey) uint64 { return k.User })
 		next.Followers = next.Cursor == ""
 	}
 	user.Recheck(tx, entity.User(tx.Self().Tenant, owner), people)
@@ -66,15 +66,15 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 }
 
 // beforeRecheck shuts the user's page for some people, as a block does. The user leaves the page of whoever has given a false age.
-func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
+func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	page, has := ownPage(tx)
-	for _, id := range user.FailingRecheck(tx, req, pb.Act_FOLLOW) {
+	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_FOLLOW) {
 		if has {
-			tx.Tell(page, &pb.ShutPageRequest{Owner: account.UserId, UserId: id})
+			tx.Tell(page, &pb.ApplyPageBlockRequest{Owner: account.UserId, UserId: id})
 		}
-		if req.Posed {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.PageNumber(id)), &pb.ShutPageRequest{Owner: id, UserId: account.UserId})
+		if req.FalseAge {
+			tx.Tell(entity.Conversation(tx.Self().Tenant, tx.PageNumber(id)), &pb.ApplyPageBlockRequest{Owner: id, UserId: account.UserId})
 		}
 	}
 	return nil

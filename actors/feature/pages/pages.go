@@ -76,7 +76,7 @@ func requests(v *entity.View, req *pb.ListFollowRequestsRequest) (*pb.ListFollow
 		return nil, err
 	}
 	resp := &pb.ListFollowRequestsResponse{}
-	resp.People, resp.Cursor = entity.TakePage(pendingFollowers.ScanAfter(v, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
+	resp.People, resp.Cursor = entity.TakePage(pendingFollowers.ScanAfter(v, nil, pb.PendingFollowerKey{User: after}), limit, func(k pb.PendingFollowerKey) uint64 { return k.User })
 	return resp, nil
 }
 
@@ -93,7 +93,7 @@ func get(v *entity.View, _ *pb.GetPageRequest) (*pb.GetPageResponse, error) {
 
 func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersResponse, error) {
 	if req.UserId != v.Caller().User {
-		said, err := entity.Ask[*pb.ApproachPageResponse](v, &pb.ApproachPageRequest{UserId: req.UserId, ConversationId: req.ConversationId})
+		said, err := entity.Ask[*pb.CheckPageAccessResponse](v, &pb.CheckPageAccessRequest{UserId: req.UserId, ConversationId: req.ConversationId})
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +121,7 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 	if err != nil {
 		return nil, err
 	}
-	if !user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed {
+	if !user.May(v, who, pb.PrivacyAction_SEE_FOLLOWS).Allowed {
 		return nil, errHidden()
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
@@ -133,7 +133,7 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 }
 
 func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, cursor string) {
-	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
+	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedPersonKey{Conversation: after}), limit, func(k pb.FollowedPersonKey) uint64 { return k.Conversation })
 }
 
 // filterVisible returns those in somebody's list whom the caller may see there. A follow says something about
@@ -142,11 +142,11 @@ func filterVisible(v *entity.View, owner string, list []string) (some []string) 
 	if owner == v.Caller().User {
 		return list
 	}
-	each := make([]*pb.ShowsFollowsRequest, len(list))
+	each := make([]*pb.MaySeeFollowsRequest, len(list))
 	for i, id := range list {
-		each[i] = &pb.ShowsFollowsRequest{UserId: id}
+		each[i] = &pb.MaySeeFollowsRequest{UserId: id}
 	}
-	for i, one := range entity.AskAll[*pb.ShowsFollowsResponse](v, each) {
+	for i, one := range entity.AskAll[*pb.MaySeeFollowsResponse](v, each) {
 		if one.Reply.GetYes() {
 			some = append(some, list[i])
 		}
@@ -154,9 +154,9 @@ func filterVisible(v *entity.View, owner string, list []string) (some []string) 
 	return some
 }
 
-func maySeeFollows(v *entity.View, req *pb.ShowsFollowsRequest) (*pb.ShowsFollowsResponse, error) {
+func maySeeFollows(v *entity.View, req *pb.MaySeeFollowsRequest) (*pb.MaySeeFollowsResponse, error) {
 	who, err := visitor(v, req.UserId, 0)
-	return &pb.ShowsFollowsResponse{Yes: err == nil && user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}, nil
+	return &pb.MaySeeFollowsResponse{Yes: err == nil && user.May(v, who, pb.PrivacyAction_SEE_FOLLOWS).Allowed}, nil
 }
 
 func errHidden() error {

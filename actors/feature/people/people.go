@@ -59,25 +59,25 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
 	}
 	who := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
-	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
+	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.PrivacyAction) user.Decision { return user.May(v, who, act) })}, nil
 }
 
-func status(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
+func status(v *entity.View, req *pb.PersonStatusRequest) (*pb.PersonStatusResponse, error) {
 	other := v.Caller()
 	if req.Towards != "" {
 		other = v.Person(req.Towards)
 	}
-	resp := &pb.PersonStandingResponse{Blocks: user.HasBlocked(v, other), Suspended: user.IsSuspended(v), Minor: user.IsMinor(v)}
+	resp := &pb.PersonStatusResponse{Blocks: user.HasBlocked(v, other), Suspended: user.IsSuspended(v), Minor: user.IsMinor(v)}
 	if v.Caller().Ref() == v.Self() { // Only their scheduled messages need it, so a mention does not read this row.
 		own, _ := user.Credentials.Get(v)
-		resp.TakenBackAt, resp.TakenBackBy = own.GetTakenBackAt(), own.GetTakenBackBy()
+		resp.ReclaimedAt, resp.ReclaimedBy = own.GetReclaimedAt(), own.GetReclaimedBy()
 	}
-	resp.Knows = resp.Minor && user.May(v, user.Requester{Caller: other}, pb.Act_SEND_MESSAGE).Allowed
+	resp.Knows = resp.Minor && user.May(v, user.Requester{Caller: other}, pb.PrivacyAction_SEND_MESSAGE).Allowed
 	return resp, nil
 }
 
 // preview names the other person as Privacy.Explain does.
-func preview(v *entity.View, req *pb.LookRequest) (*pb.LookResponse, error) {
+func preview(v *entity.View, req *pb.PreviewPersonRequest) (*pb.PreviewPersonResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
@@ -85,34 +85,34 @@ func preview(v *entity.View, req *pb.LookRequest) (*pb.LookResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pb.LookResponse{Person: show(v, v.Caller().User, decide)}, nil
+	return &pb.PreviewPersonResponse{Person: show(v, v.Caller().User, decide)}, nil
 }
 
 // show returns the user's card with what somebody may see and do.
-func show(v *entity.View, userID string, decide func(pb.Act) user.Decision) *pb.PersonItem {
+func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Decision) *pb.PersonItem {
 	p, _ := user.Profiles.Get(v)
 	marked, _ := user.Marks.Get(v)
 	card := &pb.PersonItem{
 		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(),
-		MayWrite: decide(pb.Act_SEND_MESSAGE).Allowed, MayInvite: decide(pb.Act_INVITE).Allowed, Mark: marked.GetMark(),
+		MayWrite: decide(pb.PrivacyAction_SEND_MESSAGE).Allowed, MayInvite: decide(pb.PrivacyAction_INVITE).Allowed, Mark: marked.GetMark(),
 	}
 	if card.MayWrite { // Adults cannot find a minor by it. If strangers saw it, or saw only that of adults, that would tell who is one.
 		card.Username = p.GetUsername()
 	}
-	shown := func(said string, act pb.Act) string {
+	shown := func(said string, act pb.PrivacyAction) string {
 		if said == "" || !decide(act).Allowed { // Most people leave most of it empty, so this saves rows.
 			return ""
 		}
 		return said
 	}
-	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.Act_SEE_PROFILE), shown(p.GetBio(), pb.Act_SEE_BIO)
-	card.Gender, card.PhoneNumber = shown(p.GetGender(), pb.Act_SEE_GENDER), shown(p.GetPhoneNumber(), pb.Act_SEE_NUMBER)
-	if follows, ok := user.FollowCounts.Get(v); ok && decide(pb.Act_SEE_FOLLOWS).Allowed {
+	card.Avatar, card.Bio = shown(p.GetAvatar(), pb.PrivacyAction_SEE_PROFILE), shown(p.GetBio(), pb.PrivacyAction_SEE_BIO)
+	card.Gender, card.PhoneNumber = shown(p.GetGender(), pb.PrivacyAction_SEE_GENDER), shown(p.GetPhoneNumber(), pb.PrivacyAction_SEE_NUMBER)
+	if follows, ok := user.FollowCounts.Get(v); ok && decide(pb.PrivacyAction_SEE_FOLLOWS).Allowed {
 		card.Followers, card.Followed = follows.GetFollowers(), follows.GetFollowed()
 	}
 	seen, _ := user.LastSeen.Get(v)
 	card.Presence = &pb.PersonPresence{Online: v.Online(), LastSeen: seen.GetAt(), Status: seen.GetStatus()}
-	if d := decide(pb.Act_SEE_PRESENCE); !d.Allowed {
+	if d := decide(pb.PrivacyAction_SEE_PRESENCE); !d.Allowed {
 		if d.Since != 0 && (v.Online() || seen.GetAt() > d.Since) { // As if the user had never come back since the block, so that nothing shows it.
 			card.Presence = &pb.PersonPresence{LastSeen: d.Since}
 		}

@@ -8,14 +8,14 @@ import (
 
 // This is the side of user.SpendQuota that runs on the person.
 
-func quotaUsed(v *entity.View, req *pb.SpentRequest) (*pb.SpentResponse, error) {
-	return &pb.SpentResponse{CountsUntil: user.QuotaUsage(v, req.Name)}, nil
+func quotaUsed(v *entity.View, req *pb.QuotaUsedRequest) (*pb.QuotaUsedResponse, error) {
+	return &pb.QuotaUsedResponse{CountsUntil: user.QuotaUsage(v, req.Name)}, nil
 }
 
-func spendQuota(tx *entity.Tx, req *pb.SpendRequest) (*pb.SpendResponse, error) {
+func spendQuota(tx *entity.Tx, req *pb.SpendQuotaRequest) (*pb.SpendQuotaResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	user.RecordQuotaUsage(tx, req.Name, user.DailyQuota(req.PerDay), int(req.Count))
-	return &pb.SpendResponse{}, nil
+	return &pb.SpendQuotaResponse{}, nil
 }

@@ -19,23 +19,23 @@ var inDistrict = entity.TableBy[pb.DistrictPlaceKey]()
 // last. A district has no limit, because whoever filled it first would keep everybody else out.
 func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(members)) }
 
-func districtOf(tx *entity.Tx, row *pb.Placed) entity.Ref {
+func districtOf(tx *entity.Tx, row *pb.PlaceLocation) entity.Ref {
 	return entity.Cell(tx.Self().Tenant, geo.At(pointOf(row), geo.Coarsest).District())
 }
 
-func tellDistrict(tx *entity.Tx, row *pb.Placed, gone bool) {
+func tellDistrict(tx *entity.Tx, row *pb.PlaceLocation, gone bool) {
 	if row != nil {
-		tx.Tell(districtOf(tx, row), &pb.EnterPlaceRequest{ConversationId: tx.Self().ID, Rank: row.Rank, Gone: gone})
+		tx.Tell(districtOf(tx, row), &pb.UpdateDistrictPlaceRequest{ConversationId: tx.Self().ID, Rank: row.Rank, Gone: gone})
 	}
 }
 
-func updateDistrict(tx *entity.Tx, req *pb.EnterPlaceRequest) (*pb.EnterPlaceResponse, error) {
+func updateDistrict(tx *entity.Tx, req *pb.UpdateDistrictPlaceRequest) (*pb.UpdateDistrictPlaceResponse, error) {
 	if key := (pb.DistrictPlaceKey{Rank: req.Rank, Conversation: req.ConversationId}); req.Gone {
 		inDistrict.Delete(tx, key)
 	} else {
 		inDistrict.Put(tx, key, &pb.DistrictPlace{})
 	}
-	return &pb.EnterPlaceResponse{}, nil
+	return &pb.UpdateDistrictPlaceResponse{}, nil
 }
 
 func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesResponse, error) {

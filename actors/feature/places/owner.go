@@ -50,11 +50,11 @@ func requireRoom(tx *entity.Tx) error {
 	return nil
 }
 
-func userOf(tx *entity.Tx, row *pb.Placed) entity.Ref {
+func userOf(tx *entity.Tx, row *pb.PlaceLocation) entity.Ref {
 	return entity.User(tx.Self().Tenant, row.UserId)
 }
 
-func tellUser(tx *entity.Tx, row *pb.Placed, gone bool) {
+func tellUser(tx *entity.Tx, row *pb.PlaceLocation, gone bool) {
 	if row != nil {
 		tx.Tell(userOf(tx, row), &pb.CountPlaceRequest{ConversationId: tx.Self().ID, Gone: gone})
 	}
@@ -76,7 +76,7 @@ func count(tx *entity.Tx, req *pb.CountPlaceRequest) (*pb.CountPlaceResponse, er
 
 func removePlaces(tx *entity.Tx, conversations ...uint64) {
 	for _, id := range conversations {
-		tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.SettlePlaceRequest{Unfit: tx.Self().ID})
+		tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.RefreshPlaceRequest{Unfit: tx.Self().ID})
 	}
 }
 

@@ -59,14 +59,14 @@ const (
 	perDegree = 1e5
 )
 
-var placed = entity.OneRow[pb.Placed]()
+var placed = entity.OneRow[pb.PlaceLocation]()
 
 func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	if err := cmp.Or(requireOffered(tx), requireAdmin(tx)); err != nil {
 		return nil, err
 	}
 	info := conversation.Of(tx)
-	row := &pb.Placed{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
+	row := &pb.PlaceLocation{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
 	switch me, _ := conversation.Member(tx, row.UserId); {
 	case me.Role < pb.Role_ADMIN: // It ends with their rank, of which this feature hears.
 		return nil, entity.Errorf(entity.Denied, "only admins can put a conversation on the map")
@@ -115,7 +115,7 @@ func requireAdmin(tx *entity.Tx) error {
 	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
 		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
 	}
-	if conversation.Of(tx).Under != 0 {
+	if conversation.Of(tx).ParentId != 0 {
 		return entity.Errorf(entity.Invalid, "a group of a tribe is only for its members, so it cannot be on the map")
 	}
 	return conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS)
@@ -124,7 +124,9 @@ func requireAdmin(tx *entity.Tx) error {
 // rounded never returns -0, which a row has in memory and loses on the disk.
 func rounded(degrees float64) float64 { return math.Round(degrees*perDegree)/perDegree + 0 }
 
-func pointOf(row *pb.Placed) geo.Point { return geo.Point{Lat: row.Latitude, Lng: row.Longitude} }
+func pointOf(row *pb.PlaceLocation) geo.Point {
+	return geo.Point{Lat: row.Latitude, Lng: row.Longitude}
+}
 
 // remove also works where places are no longer offered.
 func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, error) {
@@ -155,19 +157,19 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 }
 
 // isStillValid reports whether a place may stay. A dissolved conversation has no admins.
-func isStillValid(v entity.Viewer, row *pb.Placed) bool {
+func isStillValid(v entity.Viewer, row *pb.PlaceLocation) bool {
 	by, _ := conversation.Member(v, row.UserId)
 	info := conversation.Of(v)
 	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
 // refresh may run early.
-func refresh(tx *entity.Tx, req *pb.SettlePlaceRequest) (*pb.SettlePlaceResponse, error) {
+func refresh(tx *entity.Tx, req *pb.RefreshPlaceRequest) (*pb.RefreshPlaceResponse, error) {
 	if req.Gone {
 		announce(tx)
 	}
 	review(tx, req.Unfit)
-	return &pb.SettlePlaceResponse{}, nil
+	return &pb.RefreshPlaceResponse{}, nil
 }
 
 // review ends a place that cannot stay, or that of an unfit user, and gives any other its rank.
@@ -191,7 +193,7 @@ func announce(tx *entity.Tx) {
 }
 
 // putRow stores the row, or deletes it for nil. It tells districts and users what is new to them, and sets the timer.
-func putRow(tx *entity.Tx, row *pb.Placed) {
+func putRow(tx *entity.Tx, row *pb.PlaceLocation) {
 	old, _ := placed.Get(tx)
 	if old.GetUserId() != row.GetUserId() {
 		tellUser(tx, old, true)
@@ -209,9 +211,9 @@ func putRow(tx *entity.Tx, row *pb.Placed) {
 	switch {
 	case tx.IsTell() && row.GetUntil() == old.GetUntil(): // A timer names its caller, and that of a tell may have been erased.
 	case row.GetUntil() != 0:
-		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.SettlePlaceRequest{})
+		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.RefreshPlaceRequest{})
 	case old.GetUntil() != 0:
-		tx.CancelTimer(nil, &pb.SettlePlaceRequest{})
+		tx.CancelTimer(nil, &pb.RefreshPlaceRequest{})
 	}
 }
 
@@ -224,14 +226,14 @@ func reviewNow[E entity.Message](tx *entity.Tx, _ E) error {
 // reviewLater runs before the rows change, so it leaves the work to the next Step.
 func reviewLater[M entity.Message](tx *entity.Tx, _ M) error {
 	if placed.Has(tx) {
-		tx.Continue(&pb.SettlePlaceRequest{})
+		tx.Continue(&pb.RefreshPlaceRequest{})
 	}
 	return nil
 }
 
 func beforeJoin(tx *entity.Tx, _ *pb.JoinRequest) error {
 	if row, ok := placed.Get(tx); ok && row.Rank != rankOf(conversation.Of(tx).Members+1) {
-		tx.Continue(&pb.SettlePlaceRequest{})
+		tx.Continue(&pb.RefreshPlaceRequest{})
 	}
 	return nil
 }
@@ -242,8 +244,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if row, ok := placed.Get(tx); ok && userOf(tx, row).ID == req.User {
 		tellDistrict(tx, row, true)
 		placed.Delete(tx)
-		tx.CancelTimer(nil, &pb.SettlePlaceRequest{})
-		tx.Continue(&pb.SettlePlaceRequest{Gone: true})
+		tx.CancelTimer(nil, &pb.RefreshPlaceRequest{})
+		tx.Continue(&pb.RefreshPlaceRequest{Gone: true})
 	}
 	return nil
 }

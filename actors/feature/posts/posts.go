@@ -182,7 +182,7 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	me, _ := conversation.Member(v, v.Caller().User)
 	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
-	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](v, &pb.GlanceAtThreadRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
+	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](v, &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
 	return item
 }

@@ -54,7 +54,7 @@ func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.Pos
 	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
 	case moderates && post.By != tx.Caller().User && (closed != row.ByModerator || closed != row.CommentsClosed):
 		row.ByModerator = closed
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
+		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
 	case closed || !row.CommentsClosed:
 	case row.ByModerator && !moderates:
 		return entity.Errorf(entity.Denied, "a moderator has closed these comments, so only a moderator can open them")
@@ -92,7 +92,7 @@ func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64, exposes bool) error {
 			return entity.Errorf(entity.Denied, "an album with items of others cannot be shown to more people, because they were not added for them")
 		}
 	}
-	thread, err := entity.Ask[*pb.GlanceAtThreadResponse](tx, &pb.GlanceAtThreadRequest{ConversationId: tx.Self().ID, Seq: seq})
+	thread, err := entity.Ask[*pb.ThreadSummaryResponse](tx, &pb.ThreadSummaryRequest{ConversationId: tx.Self().ID, Seq: seq})
 	if thread.GetTotal() > 0 {
 		return entity.Errorf(entity.Denied, "a post with comments cannot be shown to more people, because the comments were not written for them")
 	}
@@ -107,7 +107,7 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	if !conversation.HasPosts(v) {
 		return nil, entity.Errorf(entity.Invalid, "only tribes and pages have posts")
 	}
-	own, err := entity.Ask[*pb.CircleResponse](v, &pb.CircleRequest{})
+	own, err := entity.Ask[*pb.AuthorAudienceResponse](v, &pb.AuthorAudienceRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -134,8 +134,8 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 }
 
 // authorAudience runs on the author.
-func authorAudience(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
-	return &pb.CircleResponse{Public: !user.IsMinor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
+func authorAudience(v *entity.View, _ *pb.AuthorAudienceRequest) (*pb.AuthorAudienceResponse, error) {
+	return &pb.AuthorAudienceResponse{Public: !user.IsMinor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
 }
 
 // following runs on the author's page.
@@ -145,46 +145,46 @@ func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse,
 }
 
 // mayRead runs on the author of a post or a comment.
-func mayRead(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
+func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostResponse, error) {
 	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
-		return &pb.PostShownResponse{}, nil
+		return &pb.MayReadPostResponse{}, nil
 	}
 	if req.Reader == "" { // Nobody who is signed in, so they have blocked nobody.
-		return &pb.PostShownResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.IsSuspended(v)}, nil
+		return &pb.MayReadPostResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.IsSuspended(v)}, nil
 	}
-	reader, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.Reader, Towards: req.Author})
+	reader, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.Reader, Towards: req.Author})
 	switch {
 	case err != nil || reader.Blocks:
-		return &pb.PostShownResponse{}, nil
+		return &pb.MayReadPostResponse{}, nil
 	case reader.Minor && (req.Kind == pb.Readers_CHOSEN || req.Kind == pb.Readers_FOLLOWERS) && !user.IsFriend(v, v.Person(req.Reader)):
-		return &pb.PostShownResponse{}, nil // Otherwise any member could write to them where no moderator reads.
+		return &pb.MayReadPostResponse{}, nil // Otherwise any member could write to them where no moderator reads.
 	case req.Kind != pb.Readers_FOLLOWERS:
-		return &pb.PostShownResponse{Yes: true}, nil
+		return &pb.MayReadPostResponse{Yes: true}, nil
 	}
 	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
-	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
+	return &pb.MayReadPostResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
 }
 
 // access runs on the tribe or the page, for the thread of a post.
-func access(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
+func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, error) {
 	reader, post := conversation.NewReader(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
-		return &pb.PostStandingResponse{Reads: true, Member: true}, nil
+		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
 	// An author who has left reads their post, but its comments only as a stranger would.
 	if post == nil || !reader.CanRead(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
-		return &pb.PostStandingResponse{}, nil
+		return &pb.PostAccessResponse{}, nil
 	}
 	all := conversation.RightsOf(v, me)
-	resp := &pb.PostStandingResponse{
+	resp := &pb.PostAccessResponse{
 		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: all.Has(pb.Right_DELETE_MESSAGES),
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
-		Widened: row.GetWidened(), ForFewer: row.GetKind() > pb.Readers_MEMBERS,
+		Widened: row.GetWidened(), Restricted: row.GetKind() > pb.Readers_MEMBERS,
 	}
-	if resp.Moderates && resp.ForFewer { // Or a stranger could reach a minor by giving them a role.
-		they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: req.UserId, Towards: post.By})
+	if resp.Moderates && resp.Restricted { // Or a stranger could reach a minor by giving them a role.
+		they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.UserId, Towards: post.By})
 		resp.Moderates = err == nil && !they.Minor
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
@@ -192,7 +192,7 @@ func access(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingRespon
 	} else if resp.Moderates && !reader.CanSeeUser(post.By) { // They read the post past a block, but only to moderate it.
 		resp.Refusal = "you cannot comment on this post"
 	}
-	rights := all & conversation.NewRights(pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
+	rights := all & conversation.NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
 	if me != nil && post.By == req.UserId {
 		rights |= conversation.NewRights(pb.Right_DELETE_MESSAGES)
 	}

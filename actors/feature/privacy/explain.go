@@ -15,7 +15,7 @@ func explain(v *entity.View, req *pb.ExplainPrivacyRequest) (*pb.ExplainPrivacyR
 		return nil, err
 	}
 	resp := &pb.ExplainPrivacyResponse{}
-	for act := pb.Act_ACT_UNSPECIFIED + 1; valid(act); act++ {
+	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; valid(act); act++ {
 		d := decide(act)
 		resp.Decisions = append(resp.Decisions, &pb.PrivacyDecision{Act: act, Allowed: d.Allowed, Reason: d.Reason, Audience: d.Audience})
 	}

@@ -11,7 +11,7 @@ func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error
 		return nil, err
 	}
 	resp := &pb.GetPrivacyResponse{}
-	for act := pb.Act_ACT_UNSPECIFIED + 1; valid(act); act++ {
+	for act := pb.PrivacyAction_PRIVACY_ACTION_UNSPECIFIED + 1; valid(act); act++ {
 		rule, _ := user.Rules.Get(v, pb.PrivacyRuleKey{Act: uint32(act)})
 		resp.Settings = append(resp.Settings, &pb.PrivacySetting{
 			Act: act, Audience: user.AudienceOf(v, act), Exceptions: rule.GetExceptions(),
@@ -21,9 +21,9 @@ func get(v *entity.View, _ *pb.GetPrivacyRequest) (*pb.GetPrivacyResponse, error
 	return resp, nil
 }
 
-func valid(act pb.Act) bool { return act > 0 && pb.Act_name[int32(act)] != "" }
+func valid(act pb.PrivacyAction) bool { return act > 0 && pb.PrivacyAction_name[int32(act)] != "" }
 
-func require(v entity.Viewer, act pb.Act) error {
+func require(v entity.Viewer, act pb.PrivacyAction) error {
 	if !valid(act) {
 		return entity.Errorf(entity.Invalid, "act is missing, or this server does not know it")
 	}
@@ -52,7 +52,7 @@ func set(tx *entity.Tx, req *pb.SetPrivacyRequest) (*pb.SetPrivacyResponse, erro
 }
 
 // setException changes the exceptions for several people at once: all or none.
-func setException(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyResponse, error) {
+func setException(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest) (*pb.SetPrivacyExceptionResponse, error) {
 	if err := require(tx, req.Act); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func setException(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivac
 		return nil, entity.Errorf(entity.Invalid, "user_ids is empty: name the people to except")
 	case len(req.UserIds) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted at a time", most)
-	case pb.ExceptPrivacyRequest_Rule_name[int32(req.Rule)] == "":
+	case pb.SetPrivacyExceptionRequest_Rule_name[int32(req.Rule)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there is no rule %d", req.Rule)
 	}
 	key := pb.PrivacyRuleKey{Act: uint32(req.Act)}
@@ -73,7 +73,7 @@ func setException(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivac
 		}
 		changed = changed || change
 	}
-	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most && req.Rule != pb.ExceptPrivacyRequest_RULE_UNSPECIFIED {
+	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most && req.Rule != pb.SetPrivacyExceptionRequest_RULE_UNSPECIFIED {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted from one rule; choose another audience instead", most)
 	}
 	if changed {
@@ -83,19 +83,19 @@ func setException(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivac
 		}
 		tx.Emit(&pb.PrivacyChanged{Act: req.Act})
 	}
-	return &pb.ExceptPrivacyResponse{}, nil
+	return &pb.SetPrivacyExceptionResponse{}, nil
 }
 
 // exceptOne changes the exception for one person, and counts it in the rule.
-func exceptOne(tx *entity.Tx, req *pb.ExceptPrivacyRequest, id string, rule *pb.PrivacyRule) (changed bool, err error) {
+func exceptOne(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest, id string, rule *pb.PrivacyRule) (changed bool, err error) {
 	other, err := user.RequireOther(tx, id)
 	if err != nil {
 		return false, err
 	}
 	key := pb.PrivacyExceptionKey{Act: uint32(req.Act), User: other.Number}
 	old, had := user.Exceptions.Get(tx, key)
-	allowed := req.Rule == pb.ExceptPrivacyRequest_ALLOWED
-	switch ends := req.Rule == pb.ExceptPrivacyRequest_RULE_UNSPECIFIED; {
+	allowed := req.Rule == pb.SetPrivacyExceptionRequest_ALLOWED
+	switch ends := req.Rule == pb.SetPrivacyExceptionRequest_RULE_UNSPECIFIED; {
 	case ends && !had, !ends && had && old.Allowed == allowed:
 		return false, nil
 	case ends:
@@ -110,13 +110,13 @@ func exceptOne(tx *entity.Tx, req *pb.ExceptPrivacyRequest, id string, rule *pb.
 }
 
 // beforeForgetRelation ends what exceptions allow to somebody who was erased.
-func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	for act, rule := range user.Rules.Scan(tx, nil) {
 		key := pb.PrivacyExceptionKey{Act: act.Act, User: req.User}
 		if e, _ := user.Exceptions.Get(tx, key); e.GetAllowed() {
 			user.Exceptions.Delete(tx, key)
 			user.Rules.Put(tx, act, &pb.PrivacyRule{Audience: rule.Audience, Exceptions: rule.Exceptions - 1})
-			tx.Emit(&pb.PrivacyChanged{Act: pb.Act(act.Act)})
+			tx.Emit(&pb.PrivacyChanged{Act: pb.PrivacyAction(act.Act)})
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ const (
 	// Source: Telegram.
 	minUsername = 5
 	maxUsername = 32
-	// maxFreeUsername is the longest one with free_usernames. Source: Easemob.
+	// maxFreeUsername is the longest one with relaxed_usernames. Source: Easemob.
 	maxFreeUsername = 64
 )
 

@@ -13,7 +13,7 @@ import (
 // nameNumber returns the number of the entity of a username, which is not case-sensitive.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
-var freeUsernames = policy.NewBool("free_usernames", false, policy.Setting[bool]{
+var freeUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true},
 	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
 		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
@@ -30,7 +30,7 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	case !ok || owner.Until != 0:
 		owners.Put(tx, &pb.NameOwner{UserId: me, At: tx.Now().UnixMilli()})
 	}
-	tx.Tell(tx.Caller().Ref(), &pb.NamedRequest{Username: req.Username})
+	tx.Tell(tx.Caller().Ref(), &pb.NameClaimedRequest{Username: req.Username})
 	return &pb.ClaimNameResponse{}, nil
 }
 
@@ -56,14 +56,14 @@ func drop(tx *entity.Tx, req *pb.DropNameRequest) (*pb.DropNameResponse, error) 
 	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
 	}
-	return &pb.DropNameResponse{}, release(tx, &pb.UnnamedRequest{Username: req.Username})
+	return &pb.DropNameResponse{}, release(tx, &pb.NameDroppedRequest{Username: req.Username})
 }
 
 func replace(tx *entity.Tx, req *pb.ReplaceNameRequest) (*pb.ReplaceNameResponse, error) {
-	return &pb.ReplaceNameResponse{}, release(tx, &pb.UnnamedRequest{Username: req.Username, Replaced: true})
+	return &pb.ReplaceNameResponse{}, release(tx, &pb.NameDroppedRequest{Username: req.Username, Replaced: true})
 }
 
-func release(tx *entity.Tx, told *pb.UnnamedRequest) error {
+func release(tx *entity.Tx, told *pb.NameDroppedRequest) error {
 	owner := owners.Edit(tx)
 	if owner.UserId != tx.Caller().User || owner.Until != 0 {
 		return entity.Errorf(entity.NotFound, "the username %s is not yours", told.Username)
@@ -100,14 +100,14 @@ func isProtectedMinor(v *entity.View, userID string) bool {
 }
 
 // nameClaimed runs on the user who has claimed a username. The user's previous username is given up.
-func nameClaimed(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
+func nameClaimed(tx *entity.Tx, req *pb.NameClaimedRequest) (*pb.NameClaimedResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	p := user.Profiles.Edit(tx)
 	old := p.Username
 	if old == req.Username {
-		return &pb.NamedResponse{}, nil
+		return &pb.NameClaimedResponse{}, nil
 	}
 	if old != "" && !strings.EqualFold(old, req.Username) {
 		tx.Tell(entity.Name(tx.Self().Tenant, old), &pb.ReplaceNameRequest{Username: old})
@@ -116,15 +116,15 @@ func nameClaimed(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error)
 	p.Username = req.Username
 	user.Profiles.Put(tx, p)
 	tx.Emit(&pb.ProfileChanged{})
-	return &pb.NamedResponse{}, nil
+	return &pb.NameClaimedResponse{}, nil
 }
 
 // nameDropped runs on the user who has given up a username. If it is not their current one,
 // nothing changes.
-func nameDropped(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error) {
+func nameDropped(tx *entity.Tx, req *pb.NameDroppedRequest) (*pb.NameDroppedResponse, error) {
 	p := user.Profiles.Edit(tx)
 	if !strings.EqualFold(p.Username, req.Username) {
-		return &pb.UnnamedResponse{}, nil
+		return &pb.NameDroppedResponse{}, nil
 	}
 	if req.Replaced { // They have returned to it meanwhile, and it is still held for them.
 		tx.Tell(entity.Name(tx.Self().Tenant, p.Username), &pb.ClaimNameRequest{Username: p.Username})
@@ -133,7 +133,7 @@ func nameDropped(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, er
 	p.Username = ""
 	user.Profiles.Put(tx, p)
 	tx.Emit(&pb.ProfileChanged{})
-	return &pb.UnnamedResponse{}, nil
+	return &pb.NameDroppedResponse{}, nil
 }
 
 // recordFormerName notes an earlier username, whose entity still knows the user for a while.

@@ -134,13 +134,13 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return nil
 	}
 	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
-		if !isDue(v, n) || isGone(n, seen) || silenced(v, cmp.Or(seen.GetUnder(), n.ConversationId)) {
+		if !isDue(v, n) || isGone(n, seen) || silenced(v, cmp.Or(seen.GetParentId(), n.ConversationId)) {
 			return nil
 		}
 		return &pb.PushPeekResponse_Message{Phrase: reminder}
 	}
 	if n.Post != 0 {
-		if phrase := activityPhrase(v, row, n.OwedAt); phrase != "" && (!isGone(n, seen) || survivesDeletion(row)) {
+		if phrase := activityPhrase(v, row, n.PendingSince); phrase != "" && (!isGone(n, seen) || survivesDeletion(row)) {
 			return &pb.PushPeekResponse_Message{Phrase: phrase}
 		}
 		return nil
@@ -191,9 +191,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
 		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
 		out.Title, out.Body, resp.Phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
-		resp.LifeSeconds = todo.show.LifeSeconds
+		resp.TtlSeconds = todo.show.TtlSeconds
 	default:
-		if out.Type = "take_back"; n.Post == 0 {
+		if out.Type = "reclaim"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
 		}
 		resp.Phrase = todo.phrase
@@ -251,6 +251,6 @@ func nameOf(v *entity.View, person string, via uint64) string {
 	}
 	card := user.Cards(v, []user.CardQuery{{UserID: person, Via: via}})[0].Reply
 	full := func(first, last string) string { return strings.TrimSpace(first + " " + last) }
-	given := full(card.GetNamed().GetFirstName(), card.GetNamed().GetLastName())
+	given := full(card.GetContactName().GetFirstName(), card.GetContactName().GetLastName())
 	return oneLine(cmp.Or(given, full(card.GetFirstName(), card.GetLastName()), card.GetUsername(), person), maxNameChars)
 }

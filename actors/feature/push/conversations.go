@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-var recalled = entity.OneRow[pb.PushRecalled]()
+var recalled = entity.OneRow[pb.PushRetracted]()
 
 const (
 	// receiversPage is the number of members that one query asks for a token. With maxMentioned it is the least query_asks.
@@ -62,14 +62,14 @@ func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64
 		return cursor == 0
 	}
 	if !conversation.Of(v).GetLarge() {
-		for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: req.Cursor}) {
+		for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: req.Cursor}) {
 			if !add(key.User) {
 				break
 			}
 		}
 		return users, cursor
 	}
-	for key := range notifyAll.ScanAfter(v, nil, pb.PushEverythingKey{User: req.Cursor}) {
+	for key := range notifyAll.ScanAfter(v, nil, pb.PushNotifyAllKey{User: req.Cursor}) {
 		if !add(key.User) {
 			break
 		}
@@ -80,7 +80,7 @@ func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64
 	return slices.Compact(slices.Sorted(slices.Values(users))), cursor
 }
 
-func mentionedUsers(v *entity.View, news *pb.PushNews) (users []uint64) {
+func mentionedUsers(v *entity.View, news *pb.PushLogRange) (users []uint64) {
 	members := mentionedIn(v, news.GetAfter(), news.GetThrough())
 	if row, _ := recalled.Get(v); news.GetDeleted() {
 		members = withLatest(row.GetMembers(), members)
@@ -138,7 +138,7 @@ func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	}
 	if members := mentionedIn(tx, from-1, through); len(members) > 0 {
 		old, _ := recalled.Get(tx)
-		recalled.Put(tx, &pb.PushRecalled{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(retractionTTL).UnixMilli()})
+		recalled.Put(tx, &pb.PushRetracted{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(retractionTTL).UnixMilli()})
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func onBecameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
 
 func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesResponse, error) {
 	var asks []*pb.PushReachableRequest
-	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: req.After}) {
 		if asks = append(asks, &pb.PushReachableRequest{User: key.User}); len(asks) == receiversPage {
 			tx.Continue(&pb.ReviewPushesRequest{After: key.User})
 			break
@@ -212,7 +212,7 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.ReadScope(v.Caller())
+	resp, scope := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, ParentId: conversation.Of(v).ParentId}, v.ReadScope(v.Caller())
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
@@ -227,7 +227,7 @@ func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
 }
 
 func notifiesAll(v *entity.View) bool {
-	return notifyAll.Has(v, pb.PushEverythingKey{User: v.Caller().Number})
+	return notifyAll.Has(v, pb.PushNotifyAllKey{User: v.Caller().Number})
 }
 
 // candidates returns the messages in a range of which a member may be notified.
@@ -250,7 +250,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions
 		}) {
 			next.Text, next.Phrase = preview(sent.Content)
-			next.LifeSeconds = ttlOf(v, me, e, sent.Content.GetLive())
+			next.TtlSeconds = ttlOf(v, me, e, sent.Content.GetLive())
 			all = append(all, next)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-var foreground = entity.OneRow[pb.PushAttention]()
+var foreground = entity.OneRow[pb.PushForeground]()
 
 // foregroundTTL is how long a device counts as being in the foreground after it has said so. It is also the
 // longest delay of a push if the device then loses its network unnoticed.
@@ -26,7 +26,7 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	old, _ := foreground.Get(tx)
 	switch {
 	case req.Foreground && len(all) > 0:
-		foreground.Put(tx, &pb.PushAttention{Device: me, Until: tx.Now().Add(foregroundTTL).UnixMilli()})
+		foreground.Put(tx, &pb.PushForeground{Device: me, Until: tx.Now().Add(foregroundTTL).UnixMilli()})
 	case old != nil && old.Device == me:
 		foreground.Delete(tx)
 	default:
@@ -65,7 +65,7 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews)
 	}
 	sight, asked := seen[n.ConversationId]
 	switch {
-	case n.OwedAt != 0 || n.Shown == 0 || !asked:
+	case n.PendingSince != 0 || n.Shown == 0 || !asked:
 	case d.id == tx.Caller().Device && hasRead(tx, n, sight):
 		d.remove(n)
 	case decide(tx, d, n, sight).retract:

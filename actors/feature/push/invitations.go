@@ -90,7 +90,7 @@ func decideInvitation(v entity.Viewer, d device, n *pb.PushNotice) task {
 	switch {
 	case !user.Invitations.Any(v, nil):
 		return task{retract: (n.Shown != 0 || n.Tried) && d.token.Provider != pb.PushAddress_WEB_PUSH}
-	case n.After < n.Through && invitedSince(v, n.OwedAt) && !silenced(v, 0) && len(user.Requirements(v)) == 0:
+	case n.After < n.Through && invitedSince(v, n.PendingSince) && !silenced(v, 0) && len(user.Requirements(v)) == 0:
 		return task{show: &pb.PushPeekResponse_Message{Phrase: invitation}}
 	}
 	return task{}

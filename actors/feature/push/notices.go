@@ -21,13 +21,13 @@ func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 		case row.GetWithdrawn() && old != nil:
 			old.NotBefore = 0
 			d.markPending(tx, old, false)
-		case row.GetAt() == now && row.RingsAt >= now && activityPhrase(tx, row, now) != "":
+		case row.GetAt() == now && row.AlertAt >= now && activityPhrase(tx, row, now) != "":
 			turn := max(uint64(now), old.GetThrough()+1)
 			n := d.with(tag, turn-1, turn)
-			if row.RingsAt == now {
+			if row.AlertAt == now {
 				n.NotBefore = 0
-			} else if n.OwedAt == 0 { // What is on its way already is not held back.
-				n.NotBefore = row.RingsAt
+			} else if n.PendingSince == 0 { // What is on its way already is not held back.
+				n.NotBefore = row.AlertAt
 			}
 			d.markPending(tx, n, inForeground(tx))
 		default:
@@ -63,7 +63,7 @@ func postOf(n *pb.PushNotice) uint64 { return n.Post & (1<<entity.NumberBits - 1
 
 // survivesDeletion reports whether a notice is pushed although its post or its tribe is gone, because that is what it says.
 func survivesDeletion(row *pb.PostNotice) bool {
-	return row.GetUnread() && (row.Why == pb.PostNotice_CALLED_OFF || row.Why == pb.PostNotice_DISSOLVED)
+	return row.GetUnread() && (row.Why == pb.PostNotice_CANCELLED || row.Why == pb.PostNotice_DISSOLVED)
 }
 
 // activityPhrase says what has happened since a time, or nothing if the user is not to be notified of it. All but comments and replies pass a mute,
@@ -75,19 +75,19 @@ func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
 		return ""
 	}
 	return map[pb.PostNotice_Why]string{
-		pb.PostNotice_COMMENTED:     "New comment on your post",
-		pb.PostNotice_REPLIED:       "New reply to your comment",
-		pb.PostNotice_MENTIONED:     "You were mentioned",
-		pb.PostNotice_SEATED:        "You have a seat now",
-		pb.PostNotice_TURNED_AWAY:   "You were taken off an event",
-		pb.PostNotice_RESCHEDULED:   "An event has a new time or place",
-		pb.PostNotice_CALLED_OFF:    "An event was called off",
-		pb.PostNotice_TOMORROW:      "An event is tomorrow",
-		pb.PostNotice_IN_AN_HOUR:    "An event begins in an hour",
-		pb.PostNotice_PLEADED:       "Somebody asks for a picture to be removed",
-		pb.PostNotice_PLEA_ANSWERED: "Your request about a picture has ended",
-		pb.PostNotice_ASKED_TO_JOIN: "Somebody asks to join",
-		pb.PostNotice_REPORTED:      "A report waits for you",
-		pb.PostNotice_DISSOLVED:     "A tribe of yours was dissolved",
+		pb.PostNotice_COMMENTED:            "New comment on your post",
+		pb.PostNotice_REPLIED:              "New reply to your comment",
+		pb.PostNotice_MENTIONED:            "You were mentioned",
+		pb.PostNotice_SEATED:               "You have a seat now",
+		pb.PostNotice_REMOVED_BY_ORGANISER: "You were taken off an event",
+		pb.PostNotice_RESCHEDULED:          "An event has a new time or place",
+		pb.PostNotice_CANCELLED:            "An event was called off",
+		pb.PostNotice_TOMORROW:             "An event is tomorrow",
+		pb.PostNotice_IN_AN_HOUR:           "An event begins in an hour",
+		pb.PostNotice_REMOVAL_REQUESTED:    "Somebody asks for a picture to be removed",
+		pb.PostNotice_REMOVAL_DECIDED:      "Your request about a picture has ended",
+		pb.PostNotice_ASKED_TO_JOIN:        "Somebody asks to join",
+		pb.PostNotice_REPORTED:             "A report waits for you",
+		pb.PostNotice_DISSOLVED:            "A tribe of yours was dissolved",
 	}[why]
 }

@@ -78,5 +78,5 @@ const day = 24 * time.Hour
 var purpose = policy.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
 
 // This key is used by the tables of tokens.
-var _ = policy.NewDuration("push_token_life", 270*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
+var _ = policy.NewDuration("push_token_ttl", 270*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
 	About: "is how long the push token of a device is kept after it was last registered. 270 d, after which FCM ends it, too."})

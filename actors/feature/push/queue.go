@@ -58,11 +58,11 @@ func deviceOf(v entity.Viewer, id string) (d device, ok bool) {
 }
 
 // enqueue writes nothing if the user is not to be notified, or was already.
-func enqueue(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
+func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	all, resp := devices(tx), &pb.OwePushResponse{}
+	all, resp := devices(tx), &pb.EnqueuePushResponse{}
 	notices := make([]*pb.PushNotice, len(all))
 	for i, d := range all {
 		notices[i] = d.with(&pb.PushNotice{ConversationId: req.ConversationId}, req.News.GetAfter(), req.News.GetThrough())
@@ -89,7 +89,7 @@ func enqueue(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error)
 
 // isDeferred reports whether a notice is owed already, and held back because its device is slowed.
 func isDeferred(v entity.Viewer, n *pb.PushNotice) bool {
-	return n.OwedAt != 0 && until(v, n.NotBefore) > 0
+	return n.PendingSince != 0 && until(v, n.NotBefore) > 0
 }
 
 // consider marks a notice if something has to be sent for it, and reports whether it has.
@@ -105,7 +105,7 @@ func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespo
 	case todo.show != nil:
 		n.Chosen = todo.show.Seq
 		d.markPending(tx, n, inForeground(tx) && !stale)
-	case todo.retract || n.OwedAt != 0 && deleted: // An attempt may be on its way.
+	case todo.retract || n.PendingSince != 0 && deleted: // An attempt may be on its way.
 		d.markPending(tx, n, false)
 	default:
 		return false
@@ -118,7 +118,7 @@ func (d device) with(n *pb.PushNotice, after, through uint64) *pb.PushNotice {
 	if old := d.find(n); old != nil {
 		n = old.CloneVT()
 	}
-	if n.OwedAt == 0 && through != 0 { // What came in between was not to be pushed.
+	if n.PendingSince == 0 && through != 0 { // What came in between was not to be pushed.
 		n.After = max(n.After, after)
 	}
 	n.Through = max(n.Through, through)
@@ -138,12 +138,12 @@ func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 // markPending says that something has to be sent for a notice. One that is on its way already is not held.
 func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Turns++
-	n.Turn, n.Held = d.Turns, hold && (n.Held || n.OwedAt == 0)
-	if n.OwedAt == 0 {
-		n.OwedAt = tx.Now().UnixMilli()
+	n.Turn, n.Held = d.Turns, hold && (n.Held || n.PendingSince == 0)
+	if n.PendingSince == 0 {
+		n.PendingSince = tx.Now().UnixMilli()
 	}
 	d.remove(d.find(n))
-	if len(d.Notices) >= maxNotices && d.Notices[0].OwedAt != 0 {
+	if len(d.Notices) >= maxNotices && d.Notices[0].PendingSince != 0 {
 		tx.EmitAnonymous(&pb.PushGivenUp{})
 	}
 	d.Notices = append(d.Notices[max(0, len(d.Notices)+1-maxNotices):], n)
@@ -151,7 +151,7 @@ func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 
 // finish says that nothing has to be sent for a notice any more.
 func (d device) finish(v entity.Viewer, n *pb.PushNotice) {
-	n.After, n.OwedAt, n.Held, n.Tried = n.Through, 0, false, false
+	n.After, n.PendingSince, n.Held, n.Tried = n.Through, 0, false, false
 	if n.Shown == 0 && until(v, n.SilentUntil) == 0 {
 		d.remove(n)
 	}
@@ -163,7 +163,7 @@ func (d device) remove(n *pb.PushNotice) {
 
 // next returns the notice for which something can be sent now, or nil.
 func (d device) next(v entity.Viewer) *pb.PushNotice {
-	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.OwedAt != 0 && !n.Held && !isDeferred(v, n) })
+	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.PendingSince != 0 && !n.Held && !isDeferred(v, n) })
 	if i < 0 || d.pause(v) > 0 {
 		return nil
 	}
@@ -230,7 +230,7 @@ func (d device) put(tx *entity.Tx) {
 }
 
 func hasPending(q *pb.PushQueue) bool {
-	return slices.ContainsFunc(q.GetNotices(), func(n *pb.PushNotice) bool { return n.OwedAt != 0 })
+	return slices.ContainsFunc(q.GetNotices(), func(n *pb.PushNotice) bool { return n.PendingSince != 0 })
 }
 
 func dropQueue(tx *entity.Tx, id string) {
@@ -268,19 +268,19 @@ func due(v *entity.View, _ *pb.DuePushRequest) (*pb.DuePushResponse, error) {
 	return resp, nil
 }
 
-func recordResult(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, error) {
+func recordResult(tx *entity.Tx, req *pb.RecordPushResultRequest) (*pb.RecordPushResultResponse, error) {
 	d, ok := deviceOf(tx, req.DeviceId)
 	switch {
 	case !ok || req.Notice == nil:
-		return &pb.SettlePushResponse{}, nil
+		return &pb.RecordPushResultResponse{}, nil
 	case req.TokenTurn != d.token.Turn: // The device has registered again meanwhile, and may have another queue.
-		return &pb.SettlePushResponse{More: d.next(tx) != nil}, nil
-	case req.Outcome == pb.SettlePushRequest_DEAD,
-		req.Outcome == pb.SettlePushRequest_REFUSED && d.Refusals+1 >= maxRefusals && d.token.Provider == pb.PushAddress_WEB_PUSH:
-		return &pb.SettlePushResponse{}, endTokenOf(tx, d.id)
-	case req.Outcome == pb.SettlePushRequest_REFUSED:
+		return &pb.RecordPushResultResponse{More: d.next(tx) != nil}, nil
+	case req.Outcome == pb.RecordPushResultRequest_DEAD,
+		req.Outcome == pb.RecordPushResultRequest_REFUSED && d.Refusals+1 >= maxRefusals && d.token.Provider == pb.PushAddress_WEB_PUSH:
+		return &pb.RecordPushResultResponse{}, endTokenOf(tx, d.id)
+	case req.Outcome == pb.RecordPushResultRequest_REFUSED:
 		d.refused(tx, req.Notice)
-	case req.Outcome == pb.SettlePushRequest_FAILED:
+	case req.Outcome == pb.RecordPushResultRequest_FAILED:
 		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, maxBackoff)
 		d.NotBefore = tx.Now().Add(max(asked, d.backoff(retryAfter))).UnixMilli()
 		if n := d.find(req.Notice); n != nil {
@@ -293,7 +293,7 @@ func recordResult(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushRespo
 		d.sent(tx, req)
 	}
 	d.put(tx)
-	return &pb.SettlePushResponse{More: d.next(tx) != nil}, nil
+	return &pb.RecordPushResultResponse{More: d.next(tx) != nil}, nil
 }
 
 // refused gives up a notification. If it was to replace another one, the notice stays owed: that one may have to be taken back.
@@ -307,8 +307,8 @@ func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 }
 
 // sent records an attempt that needs no other. If the notice has changed meanwhile, it stays owed.
-func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
-	if req.Outcome != pb.SettlePushRequest_OUTCOME_UNSPECIFIED {
+func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
+	if req.Outcome != pb.RecordPushResultRequest_OUTCOME_UNSPECIFIED {
 		d.Reminders, d.Refusals, d.Unanswered = 0, 0, d.Unanswered+1
 	}
 	n := d.find(req.Notice)
@@ -316,11 +316,11 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 		return
 	}
 	switch n.After = max(n.After, req.Notice.Through); {
-	case req.Outcome == pb.SettlePushRequest_TAKEN_BACK:
+	case req.Outcome == pb.RecordPushResultRequest_RETRACTED:
 		n.Shown, n.Tried = 0, false
-	case req.Outcome == pb.SettlePushRequest_SHOWN && n.Post != 0:
+	case req.Outcome == pb.RecordPushResultRequest_SHOWN && n.Post != 0:
 		n.Shown, n.Preview, n.Tried = req.Notice.Through, req.Notice.Preview, false
-	case req.Outcome == pb.SettlePushRequest_SHOWN:
+	case req.Outcome == pb.RecordPushResultRequest_SHOWN:
 		n.Shown, n.Edited, n.Preview, n.Tried = req.Seq, req.Notice.Edited, req.Notice.Preview, false
 	}
 	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
@@ -328,7 +328,7 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	if (digest || d.isThrottled(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(maxBackoff).UnixMilli()
 	}
-	if digest && req.Outcome == pb.SettlePushRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // An edit or a deletion ends the wait, but not the silence.
+	if digest && req.Outcome == pb.RecordPushResultRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // An edit or a deletion ends the wait, but not the silence.
 		n.SilentUntil = tx.Now().Add(maxBackoff).UnixMilli()
 	}
 	if n.Turn == req.Notice.Turn {
@@ -350,8 +350,8 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 		}
 		for _, n := range slices.Clone(d.Notices) {
 			switch {
-			case n.OwedAt == 0:
-			case tx.Now().Sub(time.UnixMilli(n.OwedAt)).Abs() > giveUpAfter:
+			case n.PendingSince == 0:
+			case tx.Now().Sub(time.UnixMilli(n.PendingSince)).Abs() > giveUpAfter:
 				tx.EmitAnonymous(&pb.PushGivenUp{})
 				d.finish(tx, n)
 			case n.Held:
@@ -387,7 +387,7 @@ func onDialogLeft(tx *entity.Tx, gone *pb.DialogLeft) error {
 	return nil
 }
 
-func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) error {
 	if req.Side == pb.Side_CLOSED {
 		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
@@ -401,7 +401,7 @@ func beforeSetHidden(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 	return nil
 }
 
-func beforeSyncDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
+func beforeSyncDiscreet(tx *entity.Tx, req *pb.SyncDiscreetRequest) error {
 	recompose(tx, func(n *pb.PushNotice) bool {
 		return n.ConversationId == req.ConversationId && mayExceedPreview(tx, n, pb.PushSettings_NOTHING)
 	})
@@ -410,7 +410,7 @@ func beforeSyncDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
 
 // mayExceedPreview is exceedsPreview, or an attempt may be on its way that was composed before the user allowed less.
 func mayExceedPreview(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
-	return exceedsPreview(n, allowed) || n.OwedAt != 0 && !n.Held && !isDeferred(v, n)
+	return exceedsPreview(n, allowed) || n.PendingSince != 0 && !n.Held && !isDeferred(v, n)
 }
 
 // exceedsPreview reports whether a device shows more for a notice than a preview allows, or may do so after a failed attempt.

@@ -16,7 +16,7 @@ import (
 
 var (
 	settings  = entity.OneRow[pb.PushSettings]()
-	notifyAll = entity.TableBy[pb.PushEverythingKey]()
+	notifyAll = entity.TableBy[pb.PushNotifyAllKey]()
 )
 
 const minutesPerDay = 24 * 60
@@ -98,24 +98,24 @@ func inQuietHours(s *pb.PushSettings, now time.Time) bool {
 	return since(uint32(hour*60+minute)) < since(s.QuietUntil)
 }
 
-func setNotifyAll(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPushEverythingResponse, error) {
+func setNotifyAll(tx *entity.Tx, req *pb.SetNotifyAllRequest) (*pb.SetNotifyAllResponse, error) {
 	if _, err := conversation.RequireMember(tx); err != nil {
 		return nil, err
 	}
-	switch key := (pb.PushEverythingKey{User: tx.Caller().Number}); {
+	switch key := (pb.PushNotifyAllKey{User: tx.Caller().Number}); {
 	case req.On == notifyAll.Has(tx, key):
 	case req.On:
-		notifyAll.Put(tx, key, &pb.PushEverything{})
+		notifyAll.Put(tx, key, &pb.PushNotifyAll{})
 	default:
 		notifyAll.Delete(tx, key)
 		tx.Tell(tx.Caller().Ref(), &pb.ReviewPushRequest{ConversationId: tx.Self().ID})
 	}
-	return &pb.SetPushEverythingResponse{}, nil
+	return &pb.SetNotifyAllResponse{}, nil
 }
 
-func getNotifyAll(v *entity.View, _ *pb.GetPushEverythingRequest) (*pb.GetPushEverythingResponse, error) {
+func getNotifyAll(v *entity.View, _ *pb.GetNotifyAllRequest) (*pb.GetNotifyAllResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	return &pb.GetPushEverythingResponse{On: notifyAll.Has(v, pb.PushEverythingKey{User: v.Caller().Number})}, nil
+	return &pb.GetNotifyAllResponse{On: notifyAll.Has(v, pb.PushNotifyAllKey{User: v.Caller().Number})}, nil
 }

@@ -57,8 +57,8 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	}
 	row.Turn = tx.Emit(&pb.PushRegistered{DeviceId: device})
 	tokens.Put(tx, key, row)
-	user.DataLocations.Put(tx, pb.TraceKey{Entity: key.Holder}, &pb.Trace{}) // The token may expire before the row of its holder does.
-	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn})
+	user.DataLocations.Put(tx, pb.DataLocationKey{Entity: key.Holder}, &pb.DataLocation{}) // The token may expire before the row of its holder does.
+	tellHolder(tx, key, &pb.ClaimPushTokenRequest{Turn: row.Turn})
 	return &pb.RegisterPushResponse{}, nil
 }
 
@@ -182,26 +182,26 @@ func unregister(tx *entity.Tx, _ *pb.UnregisterPushRequest) (*pb.UnregisterPushR
 
 // claimToken runs on the entity of a token. A token is one installation of an app, so whoever had it before must not be
 // notified there any more, even if nobody has signed them out.
-func claimToken(tx *entity.Tx, req *pb.HoldPushTokenRequest) (*pb.HoldPushTokenResponse, error) {
+func claimToken(tx *entity.Tx, req *pb.ClaimPushTokenRequest) (*pb.ClaimPushTokenResponse, error) {
 	old, held := holders.Get(tx)
 	switch {
 	case !req.Ended:
 		if held {
-			tx.Tell(entity.User(tx.Self().Tenant, old.UserId), &pb.LosePushTokenRequest{Holder: tx.Self().ID, Turn: old.Turn})
+			tx.Tell(entity.User(tx.Self().Tenant, old.UserId), &pb.PushTokenLostRequest{Holder: tx.Self().ID, Turn: old.Turn})
 		}
 		holders.Put(tx, &pb.PushHolder{UserId: req.UserId, Turn: req.Turn, At: tx.Now().UnixMilli()})
 	case held && old.UserId == req.UserId && old.Turn == req.Turn:
 		holders.Delete(tx)
 	}
-	return &pb.HoldPushTokenResponse{}, nil
+	return &pb.ClaimPushTokenResponse{}, nil
 }
 
 // tokenLost ends a token, unless the user has registered it again meanwhile.
-func tokenLost(tx *entity.Tx, req *pb.LosePushTokenRequest) (*pb.LosePushTokenResponse, error) {
+func tokenLost(tx *entity.Tx, req *pb.PushTokenLostRequest) (*pb.PushTokenLostResponse, error) {
 	endTokens(tx, func(key pb.PushTokenKey, row *pb.PushToken) bool {
 		return key.Holder.Number == req.Holder && row.Turn == req.Turn
 	})
-	return &pb.LosePushTokenResponse{}, nil
+	return &pb.PushTokenLostResponse{}, nil
 }
 
 // onSignedIn ends the token that the device had: whoever has registered it may have stolen the last session. The app registers its own.
@@ -250,11 +250,11 @@ func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 
 func release(tx *entity.Tx, key pb.PushTokenKey, row *pb.PushToken) {
 	tokens.Delete(tx, key)
-	user.DataLocations.Delete(tx, pb.TraceKey{Entity: key.Holder})
-	tellHolder(tx, key, &pb.HoldPushTokenRequest{Turn: row.Turn, Ended: true})
+	user.DataLocations.Delete(tx, pb.DataLocationKey{Entity: key.Holder})
+	tellHolder(tx, key, &pb.ClaimPushTokenRequest{Turn: row.Turn, Ended: true})
 }
 
-func tellHolder(tx *entity.Tx, key pb.PushTokenKey, req *pb.HoldPushTokenRequest) {
+func tellHolder(tx *entity.Tx, key pb.PushTokenKey, req *pb.ClaimPushTokenRequest) {
 	account, _ := user.Accounts.Get(tx)
 	req.UserId = account.GetUserId()
 	tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: key.Holder.Kind, ID: key.Holder.Number}, req)

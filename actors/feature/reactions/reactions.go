@@ -91,7 +91,7 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 		tx.Emit(&pb.Reacted{Seq: req.Seq})
 	}
 	if conversation.AllMayRead(tx, req.Seq) {
-		tx.Signal(&pb.ReactionsNow{Seq: req.Seq, Counts: show(tx, all, false)})
+		tx.Signal(&pb.ReactionCountsChanged{Seq: req.Seq, Counts: show(tx, all, false)})
 	}
 	return &pb.ReactResponse{Seq: changed}, nil
 }
@@ -178,7 +178,7 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 		if slices.Contains(after, e) {
 			continue
 		}
-		i := slices.IndexFunc(all.Emoji, func(r *pb.Reacting) bool { return r.Emoji == e })
+		i := slices.IndexFunc(all.Emoji, func(r *pb.EmojiTally) bool { return r.Emoji == e })
 		r := all.Emoji[i]
 		r.Count--
 		r.First = slices.DeleteFunc(r.First, func(m uint32) bool { return m == member })
@@ -205,7 +205,7 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 
 // kinds returns the number of different reactions. A like is not among them, or a few people could leave no room for it.
 func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
-	likes := slices.ContainsFunc(all.Emoji, func(r *pb.Reacting) bool { return r.Emoji == conversation.Like })
+	likes := slices.ContainsFunc(all.Emoji, func(r *pb.EmojiTally) bool { return r.Emoji == conversation.Like })
 	if likes && conversation.HasPosts(v) {
 		return len(all.Emoji) - 1
 	}
@@ -214,10 +214,10 @@ func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
 
 // add counts one more reaction.
 func add(all *pb.ReactionCounts, member uint32, emoji string) {
-	i := slices.IndexFunc(all.Emoji, func(r *pb.Reacting) bool { return r.Emoji == emoji })
+	i := slices.IndexFunc(all.Emoji, func(r *pb.EmojiTally) bool { return r.Emoji == emoji })
 	if i < 0 {
 		i = len(all.Emoji)
-		all.Emoji = append(all.Emoji, &pb.Reacting{Emoji: emoji})
+		all.Emoji = append(all.Emoji, &pb.EmojiTally{Emoji: emoji})
 	}
 	r := all.Emoji[i]
 	r.Count++

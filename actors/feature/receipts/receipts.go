@@ -82,9 +82,9 @@ func markDelivered(tx *entity.Tx, req *pb.MarkDeliveredRequest) (*pb.MarkDeliver
 	return &pb.MarkDeliveredResponse{Seq: at}, nil
 }
 
-func markerKey(number uint32) pb.MarkerKey { return pb.MarkerKey{Member: number} }
+func markerKey(number uint32) pb.ReadMarkerKey { return pb.ReadMarkerKey{Member: number} }
 
-func marker(v entity.Viewer, number uint32) *pb.Marker {
+func marker(v entity.Viewer, number uint32) *pb.ReadMarker {
 	row, _ := conversation.Markers.Get(v, markerKey(number))
 	return row
 }
@@ -115,7 +115,7 @@ func isMarkerVisible(v entity.Viewer, m, other *pb.Member) bool {
 
 // isPrivate reports whether a member keeps to themselves what they read here. They then do not see
 // it of others either.
-func isPrivate(row *pb.Marker) bool { return row.GetOff() || row.GetDiscreet() }
+func isPrivate(row *pb.ReadMarker) bool { return row.GetOff() || row.GetDiscreet() }
 
 // advanceAuthorMarker records that the author of a message has read everything before it. A message that the
 // server itself sends has no author here.

@@ -73,7 +73,7 @@ func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint
 	first, _ := slices.BinarySearch(l.ordinals, after+1)
 	count := len(l.ordinals) - first
 	hidden := map[uint64]bool{}
-	for key := range conversation.Hidden.Scan(v, pb.HiddenByMember(m.Number)) {
+	for key := range conversation.Hidden.Scan(v, pb.HiddenMessageByMember(m.Number)) {
 		if i, there := slices.BinarySearch(l.seqs, key.Seq); there && i >= first {
 			count--
 			hidden[l.ordinals[i]] = true

@@ -9,7 +9,7 @@ import (
 
 // settings contains whether a user has read receipts on. Each conversation has a copy in the
 // member's marker.
-var settings = entity.OneRow[pb.SharingSet]()
+var settings = entity.OneRow[pb.ReceiptSetting]()
 
 // shareBatch is the number of conversations that one Step informs.
 const shareBatch = 200
@@ -39,7 +39,7 @@ func sharePage(tx *entity.Tx, req *pb.SharePageRequest) (*pb.SharePageResponse, 
 	return &pb.SharePageResponse{}, nil
 }
 
-func tellConversations(tx *entity.Tx, row *pb.SharingSet, after uint64) {
+func tellConversations(tx *entity.Tx, row *pb.ReceiptSetting, after uint64) {
 	left, last := shareBatch, after
 	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
 		if left == 0 {
@@ -54,7 +54,7 @@ func tellConversations(tx *entity.Tx, row *pb.SharingSet, after uint64) {
 	}
 }
 
-func tellConversation(tx *entity.Tx, row *pb.SharingSet, conversation uint64) {
+func tellConversation(tx *entity.Tx, row *pb.ReceiptSetting, conversation uint64) {
 	account, _ := user.Accounts.Get(tx)
 	tx.Tell(entity.Conversation(tx.Self().Tenant, conversation), &pb.ShareRequest{UserId: account.GetUserId(), Off: row.Off})
 }

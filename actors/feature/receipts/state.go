@@ -10,12 +10,12 @@ import (
 )
 
 // summary reads only a few rows, because it is called for every dialog of a user.
-func summary(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
+func summary(v *entity.View, req *pb.DialogSummaryRequest) (*pb.DialogSummaryResponse, error) {
 	m, err := conversation.RequireReader(v)
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.GlanceResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
+	resp := &pb.DialogSummaryResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
 		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadPosition(v, m))
 	}
@@ -55,14 +55,14 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 // changed reports whether something changed for a member in the commits after since and up to
 // until: an event, their own marker, what they have hidden, or another marker that they can see.
 func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
-	if revision := marker(v, m.Number).GetStamp(); revision > since && revision <= until {
+	if revision := marker(v, m.Number).GetRevision(); revision > since && revision <= until {
 		return true
 	}
 	if hidden, ok := conversation.HiddenBetween(v, m, since, until); len(hidden) > 0 || !ok {
 		return true
 	}
 	if other := conversation.Peer(v, m); other != nil && m.Role != pb.Role_ROLE_UNSPECIFIED && isMarkerVisible(v, other, m) {
-		if revision := marker(v, other.Number).GetStamp(); revision > since && revision <= until {
+		if revision := marker(v, other.Number).GetRevision(); revision > since && revision <= until {
 			return true
 		}
 	}
@@ -113,7 +113,7 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 		Type: is.Type, Name: is.Name, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
 		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures,
 		Protected: conversation.ProtectionApplies(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
-		Discreet: conversation.Discreet(v, m), Under: is.Under, Special: conversation.CustomRights(v, m),
+		Discreet: conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
 	}
 }
 

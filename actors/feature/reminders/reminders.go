@@ -33,7 +33,7 @@ const (
 )
 
 // This key is used by the table of reminders.
-var _ = policy.NewDuration("reminder_life", 30*day, policy.Setting[time.Duration]{Min: day, Max: 366 * day,
+var _ = policy.NewDuration("reminder_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 366 * day,
 	About: "is how long a reminder is listed after its time, unless the person ends it. 30 d: longer than a holiday."})
 
 func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, error) {
@@ -88,7 +88,7 @@ func list(v *entity.View, _ *pb.ListRemindersRequest) (*pb.ListRemindersResponse
 	for key, row := range user.Reminders.Scan(v, nil) {
 		item := &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0}
 		said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // After a refusal there is no quote.
-		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(said.GetQuote().GetUnder(), key.Conversation)}); !d.GetSettings().GetHidden() {
+		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(said.GetQuote().GetParentId(), key.Conversation)}); !d.GetSettings().GetHidden() {
 			item.Quote = said.GetQuote()
 		}
 		resp.Reminders = append(resp.Reminders, item)
@@ -140,7 +140,7 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 		return nil, err
 	}
 	if info := conversation.Of(v); conversation.IsThread(v) && req.Until != 0 { // A comment goes with its post.
-		_, err := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: info.Under, Seq: info.Post, Until: req.Until})
+		_, err := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: info.ParentId, Seq: info.Post, Until: req.Until})
 		if err != nil && entity.Public(err).Code == entity.Conflict {
 			return nil, err
 		}

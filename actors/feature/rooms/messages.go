@@ -25,7 +25,7 @@ const (
 	wholeRoom = 0
 )
 
-func send(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
+func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, error) {
 	me, err := requireGuest(tx)
 	if err != nil {
 		return nil, err
@@ -34,9 +34,9 @@ func send(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
 		return nil, err
 	}
 	switch {
-	case pb.SayRequest_Priority_name[int32(req.Priority)] == "":
+	case pb.SendToRoomRequest_Priority_name[int32(req.Priority)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there is no priority %d", req.Priority)
-	case req.Priority == pb.SayRequest_HIGH && me.Role < pb.Role_ADMIN && tx.Caller().Key() == "":
+	case req.Priority == pb.SendToRoomRequest_HIGH && me.Role < pb.Role_ADMIN && tx.Caller().Key() == "":
 		return nil, entity.Errorf(entity.Denied, "only admins can speak with a high priority")
 	case req.Content.GetText() == nil && req.Content.GetCustom() == nil:
 		return nil, entity.Errorf(entity.Invalid, "a room takes only texts and custom messages")
@@ -48,22 +48,22 @@ func send(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
 		return nil, err
 	}
 	spend(tx, req.Priority)
-	tx.Signal(&pb.RoomSaid{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: staffRank(me.Role)})
-	return &pb.SayResponse{}, nil
+	tx.Signal(&pb.RoomMessage{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: staffRank(me.Role)})
+	return &pb.SendToRoomResponse{}, nil
 }
 
 // spend uses the quotas of the speaker and of the room. All priorities share the latter: low messages are refused when the
 // room is one second ahead of its rate, normal ones at two seconds, and high ones at three.
-func spend(tx *entity.Tx, priority pb.SayRequest_Priority) {
+func spend(tx *entity.Tx, priority pb.SendToRoomRequest_Priority) {
 	if !tx.Caller().IsTenant() {
 		tx.Spend(entity.Quota{Key: tx.Caller().Number, Every: time.Minute / time.Duration(speakerRate.Of(tx)), Burst: speakerBurst,
 			Refusal: "you are speaking too fast; wait a moment"})
 	}
 	rate, seconds := roomRate.Of(tx), 2
 	switch priority {
-	case pb.SayRequest_LOW:
+	case pb.SendToRoomRequest_LOW:
 		seconds = 1
-	case pb.SayRequest_HIGH:
+	case pb.SendToRoomRequest_HIGH:
 		seconds = 3
 	}
 	tx.Spend(entity.Quota{Key: wholeRoom, Every: time.Second / time.Duration(rate), Burst: seconds * rate,
@@ -88,7 +88,7 @@ func sees(v entity.Viewer, id string) (bool, error) {
 
 // shown reports whether somebody is in the room, as far as the caller may know.
 func shown(v entity.Viewer, id string) (bool, error) {
-	said, err := entity.Ask[*pb.ShowsInRoomResponse](v, &pb.ShowsInRoomRequest{UserId: id, ConversationId: v.Self().ID})
+	said, err := entity.Ask[*pb.IsInRoomResponse](v, &pb.IsInRoomRequest{UserId: id, ConversationId: v.Self().ID})
 	return said.GetYes(), err
 }
 
@@ -114,8 +114,8 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Without an answer they are left out.
 			continue
 		}
-		item := &pb.RoomStanding{UserId: guest.User}
-		if s := statusOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStanding_ADMIN {
+		item := &pb.RoomStatus{UserId: guest.User}
+		if s := statusOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStatus_ADMIN {
 			item.Kind, item.Until = s.GetKind(), s.GetUntil()
 			if moderates {
 				item.Offered = s.GetOffered()
@@ -128,16 +128,16 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 
 // isPresent runs on somebody who may be in a room. To be seen there is to be seen online, by people who share a conversation
 // with them. A block and the protection of minors look like a rule that hides it.
-func isPresent(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse, error) {
+func isPresent(v *entity.View, req *pb.IsInRoomRequest) (*pb.IsInRoomResponse, error) {
 	inside := v.InRoom(entity.Conversation(v.Self().Tenant, req.ConversationId))
-	return &pb.ShowsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PRESENCE).Allowed}, nil
+	return &pb.IsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.PrivacyAction_SEE_PRESENCE).Allowed}, nil
 }
 
 // mayEnter runs on somebody who wants to enter a room.
-func mayEnter(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
+func mayEnter(v *entity.View, req *pb.MayEnterRoomRequest) (*pb.MayEnterRoomResponse, error) {
 	tenant := v.Self().Tenant
 	owner := entity.UserCaller(tenant, req.OwnerId, "")
-	resp := &pb.RoomVisitorResponse{Minor: user.IsMinor(v), TooYoung: user.IsMinor(v) && !user.IsClose(v, owner)}
+	resp := &pb.MayEnterRoomResponse{Minor: user.IsMinor(v), TooYoung: user.IsMinor(v) && !user.IsClose(v, owner)}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Blocked = append(resp.Blocked, key.User)
 	}

@@ -16,9 +16,9 @@ import (
 const maxRoomsPerBlock = 200
 
 // offer leaves somebody's standing as it is, and notes the role that they can accept. Without a role it ends the offer.
-func offer(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
+func offer(tx *entity.Tx, user string, role pb.RoomStatus_Kind) {
 	old := statusOf(tx, user)
-	put(tx, &pb.RoomStanding{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
+	put(tx, &pb.RoomStatus{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
 }
 
 func answerOffer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferResponse, error) {
@@ -38,11 +38,11 @@ func answerOffer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomO
 }
 
 // promote makes somebody an admin or the owner. A former owner becomes an admin.
-func promote(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
-	if role == pb.RoomStanding_OWNER {
+func promote(tx *entity.Tx, user string, role pb.RoomStatus_Kind) {
+	if role == pb.RoomStatus_OWNER {
 		user = setOwner(tx, user, rosterOf(tx))
 	}
-	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_ADMIN})
+	put(tx, &pb.RoomStatus{UserId: user, Kind: pb.RoomStatus_ADMIN})
 	room, _ := conversation.Rooms.Get(tx)
 	checkStaffBlocks(tx, room.OwnerId, user)
 }
@@ -69,7 +69,7 @@ func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 	room := conversation.Rooms.Edit(tx)
 	former, room.OwnerId = room.OwnerId, user
 	conversation.Rooms.Put(tx, room)
-	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_OWNER})
+	put(tx, &pb.RoomStatus{UserId: user, Kind: pb.RoomStatus_OWNER})
 	var admins []string
 	for _, s := range all.staff {
 		if s.UserId != user && s.UserId != former {
@@ -82,20 +82,20 @@ func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 
 // onPersonBlocked runs on a user.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: tx.Caller().User, Blocked: who.UserId})
+	tellOwnRooms(tx, &pb.ApplyRoomBlockRequest{UserId: tx.Caller().User, Blocked: who.UserId})
 	return nil
 }
 
 // onAgeChanged runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.IsMinor(tx) {
+	if account, _ := user.Accounts.Get(tx); changed.Rechecked && user.IsMinor(tx) {
 		tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.AccessChanged{})
-		tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: account.GetUserId()})
+		tellOwnRooms(tx, &pb.ApplyRoomBlockRequest{UserId: account.GetUserId()})
 	}
 	return nil
 }
 
-func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
+func tellOwnRooms(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) {
 	left := maxRoomsPerBlock
 	for key := range ownRooms.Scan(tx, nil) {
 		if left--; left < 0 {
@@ -108,7 +108,7 @@ func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
 // applyBlock ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
 // somebody who has blocked them, and nobody inherits the room of somebody who has blocked them. An owner who names nobody parts with
 // all who may not be here any more.
-func applyBlock(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) (*pb.ApplyRoomBlockResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
 	if req.Blocked == "" && req.UserId == room.GetOwnerId() {
 		tx.SignalSubscribers(&pb.AccessChanged{})
@@ -116,13 +116,13 @@ func applyBlock(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomRespons
 	for _, pair := range [][2]string{{req.UserId, req.Blocked}, {req.Blocked, req.UserId}} {
 		switch s := statusOf(tx, pair[1]); {
 		case pair[0] != room.GetOwnerId():
-		case s.GetKind() == pb.RoomStanding_ADMIN:
-			put(tx, &pb.RoomStanding{UserId: s.UserId})
+		case s.GetKind() == pb.RoomStatus_ADMIN:
+			put(tx, &pb.RoomStatus{UserId: s.UserId})
 		case s.GetOffered() != 0:
 			offer(tx, s.UserId, 0)
 		}
 	}
-	return &pb.PartInRoomResponse{}, nil
+	return &pb.ApplyRoomBlockResponse{}, nil
 }
 
 // beforeForgetPerson gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
@@ -133,12 +133,12 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		return nil
 	}
 	all := rosterOf(tx)
-	all.staff = slices.DeleteFunc(all.staff, func(s *pb.RoomStanding) bool { return s.Kind == pb.RoomStanding_OWNER })
+	all.staff = slices.DeleteFunc(all.staff, func(s *pb.RoomStatus) bool { return s.Kind == pb.RoomStatus_OWNER })
 	if len(all.staff) == 0 {
 		disband(tx)
 		return nil
 	}
-	conversation.RoomStatuses.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
-	setOwner(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
+	conversation.RoomStatuses.Delete(tx, pb.RoomStatusKey{User: req.User}) // Now, so that there are never two owners.
+	setOwner(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStatus) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
 	return nil
 }

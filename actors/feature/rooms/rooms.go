@@ -70,7 +70,7 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 	}
 	conversation.Info.Put(tx, info)
 	conversation.Rooms.Put(tx, room)
-	put(tx, &pb.RoomStanding{UserId: room.OwnerId, Kind: pb.RoomStanding_OWNER})
+	put(tx, &pb.RoomStatus{UserId: room.OwnerId, Kind: pb.RoomStatus_OWNER})
 	return &pb.CreateRoomResponse{ConversationId: tx.Self().ID}, nil
 }
 
@@ -87,7 +87,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	}
 	_, count := v.Occupants(0, 0)
 	mine := statusOf(v, v.Caller().User)
-	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
+	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Status: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
 }
 
 // requireVisitor returns an error if the caller may not enter, however many are there.
@@ -167,7 +167,7 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 		}
 		after = key.Conversation
 		// The room decides, for the tell that they no longer run it may be on its way.
-		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStanding() >= pb.RoomStanding_ADMIN {
+		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStatus() >= pb.RoomStatus_ADMIN {
 			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.EncodedSize(said)
 		}
 	}
@@ -187,7 +187,7 @@ func updateOwnRooms(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomRespons
 	}
 	for _, other := range req.Beside {
 		if they := tx.Person(other); user.HasBlocked(tx, they) || req.Role == pb.Role_ADMIN && user.IsMinor(tx) && !user.IsClose(tx, they) {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.PartInRoomRequest{UserId: req.UserId, Blocked: other})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ApplyRoomBlockRequest{UserId: req.UserId, Blocked: other})
 		}
 	}
 	return &pb.NoteRoomResponse{}, nil

@@ -39,9 +39,9 @@ func requireGuest(v entity.Viewer) (*pb.Member, error) {
 	switch {
 	case v.Caller().IsTenant():
 		me.Role = pb.Role_OWNER
-	case standing.GetKind() == pb.RoomStanding_MUTED:
+	case standing.GetKind() == pb.RoomStatus_MUTED:
 		me.Restriction = &pb.Restriction{Denies: []pb.Right_Kind{pb.Right_SEND}, Until: standing.Until}
-	case standing.GetKind() == pb.RoomStanding_ALLOWED:
+	case standing.GetKind() == pb.RoomStatus_ALLOWED:
 		me.Roles = []uint32{allowList}
 	}
 	return me, nil
@@ -56,11 +56,11 @@ func require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	return me, conversation.RequireRight(v, me, right)
 }
 
-func rankOf(kind pb.RoomStanding_Kind) pb.Role {
+func rankOf(kind pb.RoomStatus_Kind) pb.Role {
 	switch kind {
-	case pb.RoomStanding_OWNER:
+	case pb.RoomStatus_OWNER:
 		return pb.Role_OWNER
-	case pb.RoomStanding_ADMIN:
+	case pb.RoomStatus_ADMIN:
 		return pb.Role_ADMIN
 	}
 	return pb.Role_MEMBER
@@ -75,7 +75,7 @@ func staffRank(rank pb.Role) pb.Role {
 }
 
 // statusOf returns the standing that somebody has now, or nil.
-func statusOf(v entity.Viewer, user string) *pb.RoomStanding {
+func statusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	if s := conversation.RoomStatusOf(v, user); s != nil && !muteExpired(v, s) {
 		return s
 	}
@@ -83,13 +83,13 @@ func statusOf(v entity.Viewer, user string) *pb.RoomStanding {
 }
 
 // muteExpired reports whether a mute has ended. Its row is swept within an hour.
-func muteExpired(v entity.Viewer, s *pb.RoomStanding) bool {
+func muteExpired(v entity.Viewer, s *pb.RoomStatus) bool {
 	return s.Until != 0 && s.Until <= v.Now().UnixMilli()
 }
 
-func setStatus(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandingResponse, error) {
+func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusResponse, error) {
 	right := pb.Right_RESTRICT
-	if req.Kind == pb.RoomStanding_BANNED {
+	if req.Kind == pb.RoomStatus_BANNED {
 		right = pb.Right_BAN
 	}
 	me, err := require(tx, right)
@@ -100,19 +100,19 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandi
 	switch {
 	case !entity.ValidUserID(req.UserId):
 		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
-	case pb.RoomStanding_Kind_name[int32(req.Kind)] == "":
+	case pb.RoomStatus_Kind_name[int32(req.Kind)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there is no standing %d", req.Kind)
-	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStanding_MUTED:
+	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStatus_MUTED:
 		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.FormatDuration(maxMute))
 	}
 	old := statusOf(tx, req.UserId)
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
-		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
+		return &pb.SetRoomStatusResponse{}, nil // Nothing changes.
 	}
 	if err := maySet(tx, me, req, old); err != nil {
 		return nil, err
 	}
-	if old == nil && req.Kind < pb.RoomStanding_ADMIN {
+	if old == nil && req.Kind < pb.RoomStatus_ADMIN {
 		if err := requireExistingUser(tx, req.UserId); err != nil {
 			return nil, err
 		}
@@ -120,36 +120,36 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandi
 	if err := requireSpace(tx, req); err != nil {
 		return nil, err
 	}
-	if old.GetKind() == pb.RoomStanding_ADMIN && (req.Kind == pb.RoomStanding_MUTED || req.Kind == pb.RoomStanding_ALLOWED) {
+	if old.GetKind() == pb.RoomStatus_ADMIN && (req.Kind == pb.RoomStatus_MUTED || req.Kind == pb.RoomStatus_ALLOWED) {
 		tx.SignalAnonymous([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
 	}
-	switch promotes := req.Kind >= pb.RoomStanding_ADMIN && req.Kind > old.GetKind(); {
+	switch promotes := req.Kind >= pb.RoomStatus_ADMIN && req.Kind > old.GetKind(); {
 	case promotes && tx.Caller().Key() == "":
 		offer(tx, req.UserId, req.Kind)
 	case promotes:
 		promote(tx, req.UserId, req.Kind)
 	case lasts > 0:
-		put(tx, &pb.RoomStanding{UserId: req.UserId, Kind: req.Kind, Until: tx.Now().Add(lasts).UnixMilli()})
+		put(tx, &pb.RoomStatus{UserId: req.UserId, Kind: req.Kind, Until: tx.Now().Add(lasts).UnixMilli()})
 	default:
-		put(tx, &pb.RoomStanding{UserId: req.UserId, Kind: req.Kind})
+		put(tx, &pb.RoomStatus{UserId: req.UserId, Kind: req.Kind})
 	}
-	return &pb.SetRoomStandingResponse{}, nil
+	return &pb.SetRoomStatusResponse{}, nil
 }
 
 // maySet returns an error if the caller's rank does not allow a change. Nobody is asked to run a room who is not there.
-func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, standing *pb.RoomStanding) error {
+func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStatusRequest, standing *pb.RoomStatus) error {
 	old := standing.GetKind()
 	switch {
-	case old == pb.RoomStanding_OWNER:
+	case old == pb.RoomStatus_OWNER:
 		return entity.Errorf(entity.Denied, "a room needs its owner: make an admin the owner first, or dissolve it")
 	case standing.GetOffered() != 0 && req.UserId != me.UserId && me.Role < pb.Role_OWNER: // A new standing would end the owner's offer.
-	case max(old, req.Kind) < pb.RoomStanding_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStanding_KIND_UNSPECIFIED:
+	case max(old, req.Kind) < pb.RoomStatus_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStatus_KIND_UNSPECIFIED:
 		return nil
 	}
 	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil || req.Kind <= old {
 		return err
 	}
-	if req.Kind == pb.RoomStanding_OWNER && old != pb.RoomStanding_ADMIN {
+	if req.Kind == pb.RoomStatus_OWNER && old != pb.RoomStatus_ADMIN {
 		return entity.Errorf(entity.Denied, "only an admin can become the owner")
 	}
 	if there, err := sees(tx, req.UserId); err != nil || there {
@@ -171,18 +171,18 @@ func requireExistingUser(tx *entity.Tx, id string) error {
 	return err
 }
 
-func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
+func requireSpace(tx *entity.Tx, req *pb.SetRoomStatusRequest) error {
 	row, had := conversation.RoomStatuses.Get(tx, keyOf(tx, req.UserId))
 	switch {
 	case had && row.UserId != req.UserId:
 		return entity.Errorf(entity.Conflict, "%s cannot have a standing in this room, because their number belongs to somebody else", req.UserId)
-	case req.Kind == pb.RoomStanding_KIND_UNSPECIFIED, max(row.GetKind(), row.GetOffered()) >= pb.RoomStanding_ADMIN, had && req.Kind < pb.RoomStanding_ADMIN:
+	case req.Kind == pb.RoomStatus_KIND_UNSPECIFIED, max(row.GetKind(), row.GetOffered()) >= pb.RoomStatus_ADMIN, had && req.Kind < pb.RoomStatus_ADMIN:
 		return nil
 	}
 	switch all := rosterOf(tx); {
-	case req.Kind == pb.RoomStanding_ADMIN && len(all.staff)+len(all.asked) > maxAdmins:
+	case req.Kind == pb.RoomStatus_ADMIN && len(all.staff)+len(all.asked) > maxAdmins:
 		return entity.Errorf(entity.TooLarge, "a room can have at most %d admins", maxAdmins)
-	case req.Kind < pb.RoomStanding_ADMIN && all.others >= maxStatuses:
+	case req.Kind < pb.RoomStatus_ADMIN && all.others >= maxStatuses:
 		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStatuses)
 	}
 	return nil
@@ -190,15 +190,15 @@ func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
 
 // roster summarizes the statuses in a room. A Step's read limit allows loading it only once.
 type roster struct {
-	staff  []*pb.RoomStanding // The owner and the admins.
-	asked  []*pb.RoomStanding // Those who were asked to be an admin.
+	staff  []*pb.RoomStatus // The owner and the admins.
+	asked  []*pb.RoomStatus // Those who were asked to be an admin.
 	others int
 }
 
 func rosterOf(v entity.Viewer) (all roster) {
 	for _, s := range conversation.RoomStatuses.Scan(v, nil) {
 		switch {
-		case s.Kind >= pb.RoomStanding_ADMIN:
+		case s.Kind >= pb.RoomStatus_ADMIN:
 			all.staff = append(all.staff, s)
 		case s.Offered != 0:
 			all.asked = append(all.asked, s)
@@ -210,7 +210,7 @@ func rosterOf(v entity.Viewer) (all roster) {
 }
 
 // put writes a standing, and tells the person. Their sessions check at once whether they may stay.
-func put(tx *entity.Tx, s *pb.RoomStanding) {
+func put(tx *entity.Tx, s *pb.RoomStatus) {
 	key := keyOf(tx, s.UserId)
 	if s.Since = cmp.Or(s.Since, tx.Now().UnixMilli()); s.Kind == 0 && s.Offered == 0 {
 		conversation.RoomStatuses.Delete(tx, key)
@@ -218,18 +218,18 @@ func put(tx *entity.Tx, s *pb.RoomStanding) {
 		conversation.RoomStatuses.Put(tx, key, s)
 	}
 	notifyUser(tx, s.UserId, staffRank(rankOf(s.Kind)))
-	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
+	tx.SignalTo([]uint64{key.User}, &pb.RoomStatusChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
 }
 
 func notifyUser(tx *entity.Tx, user string, role pb.Role, beside ...string) {
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteRoomRequest{UserId: user, ConversationId: tx.Self().ID, Role: role, Beside: beside})
 }
 
-func keyOf(v entity.Viewer, user string) pb.RoomStandingKey {
-	return pb.RoomStandingKey{User: entity.UserNumber(v.Self().Tenant, user)}
+func keyOf(v entity.Viewer, user string) pb.RoomStatusKey {
+	return pb.RoomStatusKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }
 
-func statuses(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsResponse, error) {
+func statuses(v *entity.View, req *pb.RoomStatusesRequest) (*pb.RoomStatusesResponse, error) {
 	if _, err := require(v, pb.Right_BAN); err != nil {
 		return nil, err
 	}
@@ -237,16 +237,16 @@ func statuses(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsRe
 	if err != nil {
 		return nil, err
 	}
-	rows := conversation.RoomStatuses.ScanAfter(v, nil, pb.RoomStandingKey{User: after})
-	page, cursor := entity.TakePage(rows, limit, func(k pb.RoomStandingKey) uint64 { return k.User })
-	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return muteExpired(v, s) }), Cursor: cursor}, nil
+	rows := conversation.RoomStatuses.ScanAfter(v, nil, pb.RoomStatusKey{User: after})
+	page, cursor := entity.TakePage(rows, limit, func(k pb.RoomStatusKey) uint64 { return k.User })
+	return &pb.RoomStatusesResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStatus) bool { return muteExpired(v, s) }), Cursor: cursor}, nil
 }
 
 // check verifies that a room has one owner, and nothing that could be a message or a member.
 func check(v *entity.View, report func(sentence string)) {
 	room, exists := conversation.Rooms.Get(v)
 	all := rosterOf(v)
-	owners := slices.DeleteFunc(slices.Clone(all.staff), func(s *pb.RoomStanding) bool { return s.Kind != pb.RoomStanding_OWNER })
+	owners := slices.DeleteFunc(slices.Clone(all.staff), func(s *pb.RoomStatus) bool { return s.Kind != pb.RoomStatus_OWNER })
 	switch info := conversation.Of(v); {
 	case exists && (len(owners) != 1 || owners[0].UserId != room.OwnerId):
 		report(fmt.Sprintf("%d people have the standing of the owner, or the room names another one", len(owners)))

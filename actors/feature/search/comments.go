@@ -64,10 +64,10 @@ func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 
 // allot says in a request how much of its posts and comments a conversation may read.
 func (f threadBudget) allot(req *pb.SearchPartRequest) {
-	req.Threads, req.Most.Comments = f.share, max(minComments, pageComments/uint32(2+2*f.discussed))
+	req.Threads, req.Max.Comments = f.share, max(minComments, pageComments/uint32(2+2*f.discussed))
 	if n, is := f.threads[req.ConversationId]; is {
-		req.Most.Rows = max(req.Most.Rows, pageRows/uint32(len(f.threads)))
-		req.Most.Comments = max(req.Most.Comments, pageComments*min(n, f.share)/max(1, f.searched))
+		req.Max.Rows = max(req.Max.Rows, pageRows/uint32(len(f.threads)))
+		req.Max.Comments = max(req.Max.Comments, pageComments*min(n, f.share)/max(1, f.searched))
 	}
 }
 
@@ -89,13 +89,13 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 	if _, member := conversation.Member(v, v.Caller().User); !member {
 		return
 	}
-	posts, end, spent := resp.Found, endOf(v, req), &pb.SearchEffort{}
+	posts, end, spent := resp.Found, endOf(v, req), &pb.SearchCost{}
 	first, left := end, math.MaxInt
 	if req.Threads != 0 {
 		first, left = math.MaxUint64, int(req.Threads)
 	}
 	defer func() {
-		resp.Effort.Misses, resp.Effort.Bytes = resp.Effort.Misses+spent.Misses, resp.Effort.Bytes+spent.Bytes
+		resp.Cost.Misses, resp.Cost.Bytes = resp.Cost.Misses+spent.Misses, resp.Cost.Bytes+spent.Bytes
 	}()
 	giveUp := func(before *pb.FoundMessage) {
 		if resp.OlderComments = req.Threads != 0; req.Threads == 0 {
@@ -121,7 +121,7 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 			}
 			continue
 		}
-		at, most := v.EventTime(post).UnixMilli(), req.Most
+		at, most := v.EventTime(post).UnixMilli(), req.Max
 		if at < req.Since {
 			return
 		}
@@ -133,7 +133,7 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 		if _, sent, err := conversation.MessageWithin(v, key.Seq, scope); err == nil && !sent.Revoked {
 			said := inThread(v, req, key.Seq, at, wanted, most.Comments-min(spent.Comments, most.Comments))
 			resp.Found, resp.Unindexed = append(resp.Found, said.GetFound()...), resp.Unindexed+said.GetUnindexed()
-			read := said.GetEffort()
+			read := said.GetCost()
 			spent.Comments, spent.Misses, spent.Bytes = spent.Comments+read.GetComments(), spent.Misses+read.GetMisses(), spent.Bytes+read.GetBytes()
 			if said.GetStopped() != nil {
 				giveUp(said.Stopped)
@@ -146,8 +146,8 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 // inThread returns the part of the thread under a post, with the places that its comments have in the tribe or the page. A damaged one counts as not indexed.
 func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, limit int, rows uint32) *pb.SearchPartResponse {
 	ask := &pb.SearchPartRequest{
-		ConversationId: v.ThreadNumber(v.Self().ID, post), Sought: req.Sought, Forgive: req.Forgive, Limit: uint32(limit), FromAbove: true,
-		Most: &pb.SearchEffort{Rows: max(minRows, rows), Misses: req.Most.Misses, Fresh: req.Most.Fresh, Bytes: req.Most.Bytes},
+		ConversationId: v.ThreadNumber(v.Self().ID, post), Filter: req.Filter, Fuzzy: req.Fuzzy, Limit: uint32(limit), FromAbove: true,
+		Max: &pb.SearchCost{Rows: max(minRows, rows), Misses: req.Max.Misses, Fresh: req.Max.Fresh, Bytes: req.Max.Bytes},
 	}
 	if post+1 == req.BeforeSeq {
 		ask.BeforeSeq = req.BeforeComment

@@ -18,7 +18,7 @@ func (n *node) discuss(user string, in uint64, post string, readers pb.Readers_K
 	return do[*pb.OpenThreadResponse](n, user, &pb.OpenThreadRequest{ConversationId: in, Seq: seq}).ConversationId
 }
 
-func (n *node) excerpts(user string, in uint64, sought *pb.Sought, limit uint32) (all []string) {
+func (n *node) excerpts(user string, in uint64, sought *pb.SearchFilter, limit uint32) (all []string) {
 	n.Helper()
 	n.settle()
 	found, _, _ := n.findAll(user, in, sought, limit)
@@ -46,14 +46,14 @@ func TestComments_FoundOnceAtPostPosition(t *testing.T) {
 	slices.Reverse(want)
 	n.say("ann", group, 1, "needle in the group")
 	n.catchUp()
-	if got := n.excerpts("ann", in, &pb.Sought{Words: "needle", WithoutComments: true}, 0); len(got) != len(threads) {
+	if got := n.excerpts("ann", in, &pb.SearchFilter{Words: "needle", WithoutComments: true}, 0); len(got) != len(threads) {
 		t.Errorf("without comments %q is found", got)
 	}
 	for _, limit := range []uint32{1, 7, 50} {
-		if got := n.excerpts("ann", in, &pb.Sought{Words: "needle"}, limit); !slices.Equal(got, want) {
+		if got := n.excerpts("ann", in, &pb.SearchFilter{Words: "needle"}, limit); !slices.Equal(got, want) {
 			t.Errorf("pages of %d in the tribe have %q, want %q", limit, got, want)
 		}
-		got := slices.DeleteFunc(n.excerpts("ann", 0, &pb.Sought{Words: "needle"}, limit), func(s string) bool { return s == "needle in the group" })
+		got := slices.DeleteFunc(n.excerpts("ann", 0, &pb.SearchFilter{Words: "needle"}, limit), func(s string) bool { return s == "needle in the group" })
 		if !slices.Equal(got, want) {
 			t.Errorf("pages of %d in all dialogs have %q, want %q", limit, got, want)
 		}
@@ -74,7 +74,7 @@ func TestComments_FoundOnlyByReaders(t *testing.T) {
 	do[*pb.RemoveResponse](n, "ann", &pb.RemoveRequest{RequestId: "x", ConversationId: in, UserId: "eve"})
 	for who, want := range map[string]int{"ann": 1, "bob": 2, "cat": 0, "dan": 1, "eve": 0} {
 		for _, where := range []uint64{0, in} {
-			if got := n.excerpts(who, where, &pb.Sought{Words: "needle"}, 0); len(got) != want {
+			if got := n.excerpts(who, where, &pb.SearchFilter{Words: "needle"}, 0); len(got) != want {
 				t.Errorf("%s finds %q in %d, want %d", who, got, where, want)
 			}
 		}
@@ -98,18 +98,18 @@ func TestComments_HiddenDoNotAffectPaging(t *testing.T) {
 	n.settle()
 	n.catchUp()
 	page := func(word string) *pb.SearchMessagesResponse {
-		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: word}})
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchWithinRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: word}})
 	}
 	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) || absent.Cursor == "" {
 		t.Errorf("a hidden word gets %v, and one that nobody has written %v; want the same cursor", hidden, absent)
 	}
 	everywhere := func(word string) *pb.SearchMessagesResponse {
-		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: word}})
 	}
 	if hidden, absent := everywhere("pregnant"), everywhere("divorced"); !proto.Equal(hidden, absent) {
 		t.Errorf("in all dialogs a hidden word gets %v, and one that nobody has written %v", hidden, absent)
 	}
-	if got := n.excerpts("eve", in, &pb.Sought{Words: "needle"}, 0); len(got) != 1 {
+	if got := n.excerpts("eve", in, &pb.SearchFilter{Words: "needle"}, 0); len(got) != 1 {
 		t.Errorf("behind them %q is found, want one comment", got)
 	}
 	n.wantFound("eve", "pregnant", 0)
@@ -125,7 +125,7 @@ func TestComments_OldThreadsFoundWithinTribeByCommentTime(t *testing.T) {
 		opened = append(opened, n.discuss("ann", in, "news", pb.Readers_MEMBERS))
 	}
 	n.settle()
-	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 1 || last.OlderComments {
+	if found, last, _ := n.findAll("ann", 0, &pb.SearchFilter{Words: "needle"}, 0); len(found) != 1 || last.OlderComments {
 		t.Errorf("behind posts that were only opened, all dialogs have %v and say %v; want the comment, and no sign of those", found, last)
 	}
 	for _, thread := range opened {
@@ -135,10 +135,10 @@ func TestComments_OldThreadsFoundWithinTribeByCommentTime(t *testing.T) {
 	between := n.host.Now().Add(-time.Minute).UnixMilli()
 	n.say("bob", old, 1, "needle late")
 	n.settle()
-	if found, last, _ := n.findAll("ann", 0, &pb.Sought{Words: "needle"}, 0); len(found) != 0 || !last.OlderComments {
+	if found, last, _ := n.findAll("ann", 0, &pb.SearchFilter{Words: "needle"}, 0); len(found) != 0 || !last.OlderComments {
 		t.Errorf("all dialogs have %v and say %v; want nothing, and that older comments were left out", found, last)
 	}
-	for want, sought := range map[string]*pb.Sought{"needle late": {Words: "needle", Since: between}, "needle early": {From: "bob", Before: between}} {
+	for want, sought := range map[string]*pb.SearchFilter{"needle late": {Words: "needle", Since: between}, "needle early": {From: "bob", Before: between}} {
 		if got := n.excerpts("ann", in, sought, 0); !slices.Equal(got, []string{want}) {
 			t.Errorf("%v finds %q, want %q", sought, got, want)
 		}
@@ -153,7 +153,7 @@ func TestComments_PageCanEndInsideThread(t *testing.T) {
 	n.say("bob", thread, 300, "hay")
 	n.settle()
 	n.catchUp()
-	ask := &pb.SearchPartRequest{ConversationId: in, Sought: &pb.Sought{Words: "needle"}, Limit: 9, Most: &pb.SearchEffort{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64}}
+	ask := &pb.SearchPartRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: "needle"}, Limit: 9, Max: &pb.SearchCost{Rows: 9, Misses: 9, Fresh: 64, Bytes: 1 << 20, Comments: 64}}
 	first := do[*pb.SearchPartResponse](n, "ann", ask)
 	ask.BeforeSeq, ask.BeforeComment = first.Stopped.GetSeq()+1, first.Stopped.GetComment()
 	if second := do[*pb.SearchPartResponse](n, "ann", ask); ask.BeforeComment == 0 || len(first.Found) != 1 || len(second.Found) != 2 || second.Stopped != nil {
@@ -174,7 +174,7 @@ func TestComments_TribesSharePageBudget(t *testing.T) {
 	}
 	n.settle()
 	n.catchUp()
-	if found, last, pages := n.findAll("bob", 0, &pb.Sought{Words: "needle"}, 50); len(found) != 31 || pages != 1 || !last.OlderComments {
+	if found, last, pages := n.findAll("bob", 0, &pb.SearchFilter{Words: "needle"}, 50); len(found) != 31 || pages != 1 || !last.OlderComments {
 		t.Errorf("%d are found on %d pages (older comments: %v), want 31 on one", len(found), pages, last.OlderComments)
 	}
 }

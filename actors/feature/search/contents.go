@@ -28,27 +28,27 @@ func textOf(c *pb.Content) string {
 }
 
 // kindsOf returns the kinds of a content, the most telling first.
-func kindsOf(c *pb.Content) (kinds []pb.Sought_Kind) {
+func kindsOf(c *pb.Content) (kinds []pb.SearchFilter_Kind) {
 	if c.GetLocation() != nil || c.GetLive() != nil {
-		return []pb.Sought_Kind{pb.Sought_LOCATION}
+		return []pb.SearchFilter_Kind{pb.SearchFilter_LOCATION}
 	}
 	if c.GetType() == nil || c.GetSticker() != nil || c.GetSharedPost() != nil {
 		return nil
 	}
 	needs := conversation.RequiredRights(c)
 	for kind, right := range [...]pb.Right_Kind{
-		pb.Sought_PICTURE: pb.Right_SEND_PICTURES, pb.Sought_FILM: pb.Right_SEND_FILMS, pb.Sought_VOICE: pb.Right_SEND_VOICE,
-		pb.Sought_FILE: pb.Right_SEND_FILES, pb.Sought_LINK: pb.Right_SEND_LINKS,
+		pb.SearchFilter_IMAGE: pb.Right_SEND_IMAGES, pb.SearchFilter_VIDEO: pb.Right_SEND_VIDEOS, pb.SearchFilter_VOICE: pb.Right_SEND_VOICE,
+		pb.SearchFilter_FILE: pb.Right_SEND_FILES, pb.SearchFilter_LINK: pb.Right_SEND_LINKS,
 	} {
 		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // The image of a link is none.
-			kinds = append(kinds, pb.Sought_Kind(kind))
+			kinds = append(kinds, pb.SearchFilter_Kind(kind))
 		}
 	}
 	return kinds
 }
 
-func hasKind(c *pb.Content, kind pb.Sought_Kind) bool {
-	return kind == pb.Sought_KIND_UNSPECIFIED || slices.Contains(kindsOf(c), kind)
+func hasKind(c *pb.Content, kind pb.SearchFilter_Kind) bool {
+	return kind == pb.SearchFilter_KIND_UNSPECIFIED || slices.Contains(kindsOf(c), kind)
 }
 
 const (

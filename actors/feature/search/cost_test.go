@@ -11,7 +11,7 @@ import (
 
 // effort returns the result of a search, which says what it has read.
 func (n *node) effort(user string, in uint64, words string) entity.Result {
-	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: words}})
+	call, _ := n.host.Registry.NewInternalCall(entity.UserCaller(n.tenant, user, "phone"), &pb.SearchWithinRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: words}})
 	done := make(chan entity.Result, 1)
 	n.host.Submit(call, func(r entity.Result) { done <- r })
 	return <-done
@@ -139,7 +139,7 @@ func BenchmarkThreads(b *testing.B) {
 	n.settle()
 	n.catchUp()
 	for b.Loop() {
-		_, _, pages := n.findAll(author(0), 0, &pb.Sought{Words: "owl"}, 0)
+		_, _, pages := n.findAll(author(0), 0, &pb.SearchFilter{Words: "owl"}, 0)
 		b.ReportMetric(float64(pages), "pages/op")
 	}
 }

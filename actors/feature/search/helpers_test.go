@@ -197,12 +197,12 @@ func (n *node) say(user string, in uint64, times int, s string) (seq uint64) {
 }
 
 // findAll reads all pages of a search, in one conversation unless in is 0. It also returns the last page, and how many there were.
-func (n *node) findAll(user string, in uint64, sought *pb.Sought, limit uint32) (all []*pb.FoundMessage, last *pb.SearchMessagesResponse, pages int) {
+func (n *node) findAll(user string, in uint64, sought *pb.SearchFilter, limit uint32) (all []*pb.FoundMessage, last *pb.SearchMessagesResponse, pages int) {
 	n.Helper()
 	for ; pages == 0 || last.Cursor != ""; pages++ {
-		var req proto.Message = &pb.SearchWithinRequest{ConversationId: in, Sought: sought, Cursor: last.GetCursor(), Limit: limit}
+		var req proto.Message = &pb.SearchWithinRequest{ConversationId: in, Filter: sought, Cursor: last.GetCursor(), Limit: limit}
 		if in == 0 {
-			req = &pb.SearchMessagesRequest{Sought: sought, Cursor: last.GetCursor(), Limit: limit}
+			req = &pb.SearchMessagesRequest{Filter: sought, Cursor: last.GetCursor(), Limit: limit}
 		}
 		if last = do[*pb.SearchMessagesResponse](n, user, req); pages > 10_000 {
 			n.Fatalf("the pages of %v do not end", sought)
@@ -215,7 +215,7 @@ func (n *node) findAll(user string, in uint64, sought *pb.Sought, limit uint32) 
 // wantFound checks how many messages somebody finds.
 func (n *node) wantFound(user, words string, want int) {
 	n.Helper()
-	if found, last, _ := n.findAll(user, 0, &pb.Sought{Words: words}, 50); len(found) != want || last.Unindexed != 0 {
+	if found, last, _ := n.findAll(user, 0, &pb.SearchFilter{Words: words}, 50); len(found) != want || last.Unindexed != 0 {
 		n.Errorf("%s finds %d messages with %s, and %d are not indexed; want %d", user, len(found), words, last.Unindexed, want)
 	}
 }

@@ -66,9 +66,9 @@ func bucketOf(term []byte) byte {
 	return byte(first % metaBucket)
 }
 
-func authorTerm(number uint32) []byte     { return binary.BigEndian.AppendUint32([]byte{1}, number) }
-func kindTerm(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
-func editedTerm() []byte                  { return []byte{3} }
+func authorTerm(number uint32) []byte           { return binary.BigEndian.AppendUint32([]byte{1}, number) }
+func kindTerm(kind pb.SearchFilter_Kind) []byte { return []byte{2, byte(kind)} }
+func editedTerm() []byte                        { return []byte{3} }
 
 // update implements entity.Index.
 func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, more bool) {

@@ -136,7 +136,7 @@ func (g *randomWorkload) compare() {
 		if len(all) > 0 {
 			middle = all[len(all)/2].At
 		}
-		for _, sought := range []*pb.Sought{
+		for _, sought := range []*pb.SearchFilter{
 			{Words: "gull net"}, {Words: `"oar лодка"`}, {Words: "港 oar", From: "bob"}, {Words: "oar gull", Before: middle}, {Words: "oar gull", Since: middle},
 			{Words: `"` + g.said[g.rng.IntN(len(g.said))].word + `"`}, {Words: `"boat tide gull"`},
 		} {
@@ -150,7 +150,7 @@ func (g *randomWorkload) compare() {
 	}
 }
 
-func (g *randomWorkload) compareOne(who string, sought *pb.Sought, all []*pb.FoundMessage) {
+func (g *randomWorkload) compareOne(who string, sought *pb.SearchFilter, all []*pb.FoundMessage) {
 	wanted := strings.Fields(sought.Words)
 	if sought.Words[0] == '"' {
 		wanted = []string{strings.Trim(sought.Words, `"`)}
@@ -194,7 +194,7 @@ func TestIndex_ReportsLagAndHidesDeleted(t *testing.T) {
 	}
 	n.say("ann", in, 1, "kingfisher")
 	n.say("ann", in, 100, "tide")
-	if found, last, _ := n.findAll("bob", 0, &pb.Sought{Words: "kingfisher"}, 0); len(found) > 0 || last.Unindexed == 0 {
+	if found, last, _ := n.findAll("bob", 0, &pb.SearchFilter{Words: "kingfisher"}, 0); len(found) > 0 || last.Unindexed == 0 {
 		t.Errorf("bob finds %v, and %d are not indexed", found, last.Unindexed)
 	}
 	n.catchUp()
@@ -293,7 +293,7 @@ func TestIndex_IncrementalEqualsRebuild(t *testing.T) {
 }
 
 func TestIndex_DropsExpiredBlocks(t *testing.T) {
-	n := newNode(t, "message_life", 48*time.Hour)
+	n := newNode(t, "message_ttl", 48*time.Hour)
 	in := n.group("ann")
 	last := n.say("ann", in, 800, "ebb")
 	n.skip(24 * time.Hour)
@@ -319,8 +319,8 @@ func TestPaging_IgnoresPostsForOthers(t *testing.T) {
 		}
 		n.settle()
 		n.catchUp()
-		found, last, count := n.findAll("bob", 0, &pb.Sought{Words: "kingfisher"}, 0)
-		return fmt.Sprint(len(found), last.Forgiven, last.Unindexed, count)
+		found, last, count := n.findAll("bob", 0, &pb.SearchFilter{Words: "kingfisher"}, 0)
+		return fmt.Sprint(len(found), last.Fuzzy, last.Unindexed, count)
 	}
 	if with, without := pages("kingfisher"), pages("heron"); with != without || !strings.HasPrefix(with, "1 ") {
 		t.Errorf("bob gets %s with hidden posts that have the word, and %s without", with, without)
@@ -341,7 +341,7 @@ func TestPaging_EndsWhereBudgetRunsOut(t *testing.T) {
 	}
 	n.say("ann", groups[0], 1100, "tide high")
 	n.catchUp()
-	found, _, pages := n.findAll("ann", 0, &pb.Sought{Words: `"high tide"`}, 0)
+	found, _, pages := n.findAll("ann", 0, &pb.SearchFilter{Words: `"high tide"`}, 0)
 	if len(found) != 2 || found[0].ConversationId != groups[0] || pages < 2 {
 		t.Errorf("ann finds %v in %d pages", found, pages)
 	}
@@ -387,7 +387,7 @@ func TestIndex_DiscardedOnCorruption(t *testing.T) {
 	n.start(true)
 	refused := 0
 	for _, first := range "0123456789abcdef" {
-		if _, err := n.try("ann", &pb.SearchWithinRequest{ConversationId: in, Sought: &pb.Sought{Words: string(first)}}); err != nil {
+		if _, err := n.try("ann", &pb.SearchWithinRequest{ConversationId: in, Filter: &pb.SearchFilter{Words: string(first)}}); err != nil {
 			refused++
 		}
 	}
@@ -403,7 +403,7 @@ func TestPaging_SkipsLongTextsOverBudget(t *testing.T) {
 		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("一", 4000))
 	}
 	many := strings.Repeat("a-", 100) + "a" // Each text counts for each word.
-	if _, last, _ := n.findAll("ann", 0, &pb.Sought{Words: many}, 0); last.Unindexed == 0 {
+	if _, last, _ := n.findAll("ann", 0, &pb.SearchFilter{Words: many}, 0); last.Unindexed == 0 {
 		t.Error("all texts were read")
 	}
 	n.wantFound("ann", "kingfisher", 0)
@@ -442,7 +442,7 @@ func TestPaging_HiddenPostEndsNoPage(t *testing.T) {
 	n.settle()
 	n.catchUp()
 	page := func(word string) proto.Message {
-		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: word}})
+		return do[*pb.SearchMessagesResponse](n, "eve", &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: word}})
 	}
 	if hidden, absent := page("pregnant"), page("divorced"); !proto.Equal(hidden, absent) {
 		t.Errorf("a hidden word gets %v, and one that nobody has written %v", hidden, absent)
@@ -460,7 +460,7 @@ func TestPaging_CanEndInsideBlock(t *testing.T) {
 		n.say("eve", in, 1, words)
 		n.say("eve", in, 120, slow)
 		n.catchUp()
-		if found, _, pages := n.findAll("eve", in, &pb.Sought{Words: words}, 0); len(found) != 1 || pages < 2 {
+		if found, _, pages := n.findAll("eve", in, &pb.SearchFilter{Words: words}, 0); len(found) != 1 || pages < 2 {
 			t.Errorf("%s is found %d times in %d pages, want once in several", words, len(found), pages)
 		}
 	}
@@ -476,7 +476,7 @@ func TestPaging_SlowConversationsLoseNothing(t *testing.T) {
 	for range 250 {
 		n.say("eve", n.group("eve"), 1, strings.Repeat("ḝḝḝ ", 1000))
 	}
-	if _, last, _ := n.findAll("eve", 0, &pb.Sought{Words: words}, 0); last.Unindexed == 0 {
+	if _, last, _ := n.findAll("eve", 0, &pb.SearchFilter{Words: words}, 0); last.Unindexed == 0 {
 		t.Error("all texts were read")
 	}
 	n.wantFound("eve", "eee", 250)
@@ -490,7 +490,7 @@ func TestPaging_IgnoresHiddenPostLength(t *testing.T) {
 			do[*pb.SendResponse](n, "ann", &pb.SendRequest{ConversationId: in, Content: text(hidden), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 		}
 		n.settle()
-		_, last, _ := n.findAll("eve", in, &pb.Sought{Words: strings.Repeat("a-", 60) + "a", From: "ann"}, 0)
+		_, last, _ := n.findAll("eve", in, &pb.SearchFilter{Words: strings.Repeat("a-", 60) + "a", From: "ann"}, 0)
 		return last
 	}
 	if long, short := page(strings.Repeat("…", 4000)), page("hello"); !proto.Equal(long, short) {

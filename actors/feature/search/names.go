@@ -163,7 +163,7 @@ func named(all []nameCandidate, words *text.Query, next *nameCandidate, owner ui
 }
 
 func nameMatches(p *pb.PersonItem, words *text.Query) bool {
-	_, has := words.Match(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
+	_, has := words.Match(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetContactName().GetFirstName(), p.GetContactName().GetLastName()}, " "))
 	return has
 }
 

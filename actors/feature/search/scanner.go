@@ -29,13 +29,13 @@ type scanner struct {
 	v        *entity.View
 	phrases  *text.Query
 	author   uint32 // 0: any
-	kind     pb.Sought_Kind
+	kind     pb.SearchFilter_Kind
 	since    int64 // Unix milliseconds; older messages need not be yielded
 	filtered bool  // other people's messages in the intervals may be hidden
 	yield    func(seq uint64) bool
 
-	budget    *pb.SearchEffort
-	effort    pb.SearchEffort
+	budget    *pb.SearchCost
+	effort    pb.SearchCost
 	filter    *conversation.PostFilter // nil: it was not needed yet
 	in        *pb.Interval             // where it is
 	stems     text.StemCache           // of the terms in the index
@@ -155,7 +155,7 @@ func (w *scanner) lookups() []text.Word {
 	if w.author != 0 {
 		words = append(words, text.Word{Term: authorTerm(w.author)})
 	}
-	if w.kind != pb.Sought_KIND_UNSPECIFIED {
+	if w.kind != pb.SearchFilter_KIND_UNSPECIFIED {
 		words = append(words, text.Word{Term: kindTerm(w.kind)})
 	}
 	return words

@@ -70,7 +70,7 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	return findPage(req.Sought, req.Cursor, req.Limit, func(p *page) (uint64, error) {
+	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (uint64, error) {
 		ids, next := searched(v, p.from.part)
 		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
 			ids[0], ids[i] = ids[i], ids[0]
@@ -111,7 +111,7 @@ func isListed(d *pb.Dialog) bool {
 }
 
 // findPage returns a page of messages. fill adds the parts of conversations, and returns the id after which there are more of them, or 0.
-func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
+func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
 	loosely, err := parseQuery(sought, true)
 	if err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (ne
 
 // A page collects the latest messages of several conversations.
 type page struct {
-	sought *pb.Sought
+	sought *pb.SearchFilter
 	from   cursor
 	limit  int
 
@@ -161,10 +161,10 @@ func orderedAt(m *pb.FoundMessage) int64 { return cmp.Or(m.GetPostAt(), m.GetAt(
 // partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
 // read nothing but their last event.
 func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
-	req := &pb.SearchPartRequest{ConversationId: id, Forgive: p.from.stage == stageFuzzy, Limit: uint32(p.limit) + 1}
+	req := &pb.SearchPartRequest{ConversationId: id, Fuzzy: p.from.stage == stageFuzzy, Limit: uint32(p.limit) + 1}
 	s := p.sought // A clone would copy its unknown fields for each dialog.
-	req.Sought = &pb.Sought{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind, WithoutComments: s.WithoutComments}
-	req.Most = &pb.SearchEffort{
+	req.Filter = &pb.SearchFilter{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind, WithoutComments: s.WithoutComments}
+	req.Max = &pb.SearchCost{
 		Rows:     max(minRows, (pageRows-min(p.rows, pageRows))/2),
 		Misses:   max(minMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, maxShares))),
 		Comments: pageComments,
@@ -172,7 +172,7 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 		Fresh:    max(minFresh, pageFresh/uint32(among)),
 	}
 	if p.bytes >= maxBytes {
-		req.Most.Bytes = 0
+		req.Max.Bytes = 0
 	}
 	switch {
 	case p.from.id == 0:
@@ -190,7 +190,7 @@ func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 }
 
 func (p *page) add(part *pb.SearchPartResponse) {
-	p.rows, p.misses, p.bytes = p.rows+part.Effort.Rows, p.misses+part.Effort.Misses, p.bytes+part.Effort.Bytes
+	p.rows, p.misses, p.bytes = p.rows+part.Cost.Rows, p.misses+part.Cost.Misses, p.bytes+part.Cost.Bytes
 	p.unindexed, p.olderComments = p.unindexed+part.Unindexed, p.olderComments || part.OlderComments
 	p.found = append(p.found, part.Found...)
 	slices.SortStableFunc(p.found, latestFirst)
@@ -209,7 +209,7 @@ func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 	if len(p.found) > p.limit {
 		p.found, end = p.found[:p.limit], p.found[p.limit-1]
 	}
-	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == stageFuzzy && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
+	resp := &pb.SearchMessagesResponse{Found: p.found, Fuzzy: p.from.stage == stageFuzzy && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
 	stage := p.from.stage
 	if len(p.found) > 0 {
 		stage = max(stage, stageExact)

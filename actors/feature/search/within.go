@@ -14,7 +14,7 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	return findPage(req.Sought, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
+	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
 		said, err := part(v, p.partIn(v.Self().ID, 1))
 		if err == nil {
 			p.add(said)
@@ -26,7 +26,7 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // part finds the latest messages that the caller may read. The index only says where to look: what is returned is read in
 // the log, as History reads it.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
-	resp, sought := &pb.SearchPartResponse{}, req.Sought
+	resp, sought := &pb.SearchPartResponse{}, req.Filter
 	r := &lazyScope{v: v, intervals: entity.FullScope.Intervals}
 	if !req.FromAbove || !conversation.IsThread(v) {
 		if _, err := conversation.RequireReader(v); err != nil {
@@ -34,12 +34,12 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 		r.intervals = r.scope().Intervals
 	}
-	phrases, err := parseQuery(sought, req.Forgive)
+	phrases, err := parseQuery(sought, req.Fuzzy)
 	if err != nil {
 		return nil, err
 	}
 	since := max(sought.Since, req.Since)
-	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Most, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
+	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Max, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		if w.author = m.GetNumber(); w.author == 0 {
@@ -71,8 +71,8 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	if e := w.stopped; e != nil && v.EventTime(e).UnixMilli() >= since {
 		resp.Stopped = &pb.FoundMessage{ConversationId: v.Self().ID, Seq: e.Seq + 1, At: v.EventTime(e).UnixMilli()}
 	}
-	if resp.Effort, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
-		resp.Effort.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
+	if resp.Cost, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
+		resp.Cost.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
 	} else if conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since {
 		v.Unlimited(func() { addComments(v, r.scope(), req, resp) })
 	}
@@ -104,14 +104,14 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 	if req.BeforeSeq != 0 {
 		end = min(end, req.BeforeSeq)
 	}
-	if before := min(cmp.Or(req.Sought.Before, math.MaxInt64), cmp.Or(req.Before, math.MaxInt64)); v.Head().At >= before {
+	if before := min(cmp.Or(req.Filter.Before, math.MaxInt64), cmp.Or(req.Before, math.MaxInt64)); v.Head().At >= before {
 		end = min(end, v.FirstSince(before))
 	}
 	return end
 }
 
 // show returns a message as it is found, or nil if it is not wanted.
-func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, sought *pb.Sought) *pb.FoundMessage {
+func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, sought *pb.SearchFilter) *pb.FoundMessage {
 	text := textOf(c)
 	spans, has := phrases.Match(text)
 	if !has || sought.From != "" && e.By != sought.From || !hasKind(c, sought.Kind) {
@@ -121,7 +121,7 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	if sent, ok := e.Body.(*pb.MessageSent); ok {
 		found.Forwarded, found.Generated = sent.Forwarded != nil, sent.Generated != nil
 	}
-	if kinds := kindsOf(c); found.Kind == pb.Sought_KIND_UNSPECIFIED && len(kinds) > 0 {
+	if kinds := kindsOf(c); found.Kind == pb.SearchFilter_KIND_UNSPECIFIED && len(kinds) > 0 {
 		found.Kind = kinds[0]
 	}
 	found.Excerpt, found.Words = excerpt(text, spans)
@@ -129,16 +129,16 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 }
 
 // parseQuery checks what somebody looks for, and returns its words.
-func parseQuery(s *pb.Sought, fuzzy bool) (*text.Query, error) {
+func parseQuery(s *pb.SearchFilter, fuzzy bool) (*text.Query, error) {
 	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: fuzzy})
 	switch {
 	case err != nil:
 		return nil, err
-	case len(p.Words()) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.Sought_KIND_UNSPECIFIED):
+	case len(p.Words()) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.SearchFilter_KIND_UNSPECIFIED):
 		return nil, entity.Errorf(entity.Invalid, "search for a word, an author or a kind of message")
 	case s.From != "" && !entity.ValidUserID(s.From):
 		return nil, entity.Errorf(entity.Invalid, "from is not a user id")
-	case pb.Sought_Kind_name[int32(s.Kind)] == "":
+	case pb.SearchFilter_Kind_name[int32(s.Kind)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there are no messages of the kind %d", s.Kind)
 	}
 	return p, nil

@@ -17,7 +17,7 @@ import (
 //
 // A name that will be the anchor in some days has no way back yet. So until then no code can displace it.
 
-var reclaimWindow = policy.NewDuration("former_address_undoes_for", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
+var reclaimWindow = policy.NewDuration("account_reclaim_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long the anchor of an account (its oldest mail address, phone number or other service) can take it back after it was replaced or removed. " +
 		"For as long, a new second password does not stop it, and a new name beside an older password is no anchor. " +
 		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
@@ -45,20 +45,20 @@ func anchor(v entity.Viewer) *pb.Credential {
 // precedes returns whether a credential is a password or a passkey that was there before a name.
 func precedes(name *pb.Credential) func(*pb.Credential) bool {
 	return func(c *pb.Credential) bool {
-		return c.Id < name.Id && (c.Way == pb.Credential_PASSWORD || c.Way == pb.Credential_PASSKEY)
+		return c.Id < name.Id && (c.Method == pb.Credential_PASSWORD || c.Method == pb.Credential_PASSKEY)
 	}
 }
 
 func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 	for _, c := range listed(v) {
-		if c.Way.Leads() && (oldest == nil || c.Id < oldest.Id) {
+		if c.Method.Leads() && (oldest == nil || c.Id < oldest.Id) {
 			oldest = c
 		}
 	}
 	return oldest
 }
 
-func same(a, b *pb.Credential) bool { return a != nil && a.Way == b.Way && a.Name == b.Name }
+func same(a, b *pb.Credential) bool { return a != nil && a.Method == b.Method && a.Name == b.Name }
 
 // nextAnchor returns the name that is the anchor as soon as the way back of a former one ends, or nil.
 func nextAnchor(v entity.Viewer) *pb.Credential {
@@ -71,14 +71,14 @@ func nextAnchor(v entity.Viewer) *pb.Credential {
 
 // tooWeak reports whether a proof is a code in an account whose anchor is no name, or will be none. It confirms nothing,
 // also if it is for the recovery address: a password has no way back.
-func tooWeak(v entity.Viewer, p *pb.Proved) bool {
-	return p.Credential.Way.Leads() && (!anchor(v).GetWay().Leads() || formerAnchor(v) != nil && nextAnchor(v) == nil)
+func tooWeak(v entity.Viewer, p *pb.VerifiedProof) bool {
+	return p.Credential.Method.Leads() && (!anchor(v).GetMethod().Leads() || formerAnchor(v) != nil && nextAnchor(v) == nil)
 }
 
 // formerAnchor returns the row of an anchor that has left, or nil.
 func formerAnchor(v entity.Viewer) *pb.FormerName {
 	for _, f := range formerNames.Scan(v, nil) {
-		if now := v.Now().UnixMilli(); f.LeftAt <= now && now < f.Until && !owns(v, &pb.Proved{Credential: f.Credential}) {
+		if now := v.Now().UnixMilli(); f.LeftAt <= now && now < f.Until && !owns(v, &pb.VerifiedProof{Credential: f.Credential}) {
 			return f
 		}
 	}
@@ -89,14 +89,14 @@ func formerAnchor(v entity.Viewer) *pb.FormerName {
 func hasNewSecondPassword(v entity.Viewer) bool {
 	own, _ := user.Credentials.Get(v)
 	now := v.Now().UnixMilli()
-	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetWay().Leads()
+	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetMethod().Leads()
 }
 
 // beforeAdding is called before the caller adds a credential.
 func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
-	old := user.Credential(tx, c.Way)
+	old := user.Credential(tx, c.Method)
 	switch {
-	case c.Way == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
+	case c.Method == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
 		own := user.Credentials.Edit(tx)
 		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
 		// A name that follows an anchor which has left gets a whole week, too.
@@ -104,7 +104,7 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 			own.GuardsFrom = 0
 		}
 		user.Credentials.Put(tx, own)
-	case old != nil && !allowsMultiple(c.Way) && !same(formerAnchor(tx).GetCredential(), c):
+	case old != nil && !allowsMultiple(c.Method) && !same(formerAnchor(tx).GetCredential(), c):
 		return beforeDisplacing(tx, old)
 	}
 	return nil
@@ -129,7 +129,7 @@ func requireNotNextAnchor(v entity.Viewer, c *pb.Credential) error {
 
 // keepFormerAnchor is called before a credential leaves.
 func keepFormerAnchor(tx *entity.Tx, c *pb.Credential) {
-	if c.Way.Leads() && same(anchor(tx), c) {
+	if c.Method.Leads() && same(anchor(tx), c) {
 		row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(reclaimWindow.Of(tx)).UnixMilli()}
 		dropFormerAnchor(tx)
 		formerNames.Put(tx, pb.FormerNameKey{Number: uint64(c.Id)}, row)
@@ -156,17 +156,17 @@ func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
 	if until != 0 { // The row there can outlast the one here, and an erasure must find it.
 		user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
 	}
-	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.LeaveNameRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
+	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.SetFormerHolderRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }
 
 // warning returns what all devices have to ask about, or nil. The device that has done it asks some hours later.
-func warning(v entity.Viewer) *pb.FormerItem {
+func warning(v entity.Viewer) *pb.FormerCredentialItem {
 	warn := func(by string, at int64) bool { return by != v.Caller().Device || !within(v, at, remindAfter.Of(v)) }
 	if f := formerAnchor(v); f != nil {
-		return &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn(f.LeftBy, f.LeftAt)}
+		return &pb.FormerCredentialItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn(f.LeftBy, f.LeftAt)}
 	}
 	if own, _ := user.Credentials.Get(v); hasNewSecondPassword(v) {
-		return &pb.FormerItem{LeftAt: own.LockedAt, Until: own.GuardsFrom, Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
+		return &pb.FormerCredentialItem{LeftAt: own.LockedAt, Until: own.GuardsFrom, Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
 	}
 	return nil
 }

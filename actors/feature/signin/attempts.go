@@ -20,7 +20,7 @@ var (
 	codesPerDay = policy.NewInt("codes_per_day", 5, policy.Setting[int]{Unit: "codes", Min: 1, Max: 100,
 		Profiles: map[string]int{"dev": 100, "bench": 100},
 		About:    "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
-	codePause = policy.NewDuration("code_pause", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
+	codePause = policy.NewDuration("code_resend_delay", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
 )
@@ -43,7 +43,7 @@ const (
 var attempts = entity.OneRow[pb.Attempts]()
 
 // attemptLimits returns how many attempts are allowed in which time, and the first pause between them.
-func attemptLimits(tx *entity.Tx, way pb.Credential_Way) (most int, window, pause time.Duration) {
+func attemptLimits(tx *entity.Tx, way pb.Credential_Method) (most int, window, pause time.Duration) {
 	switch way {
 	case pb.Credential_PASSWORD:
 		return maxGuesses, time.Hour, 0
@@ -59,7 +59,7 @@ func codeBackoff(unanswered int, pause time.Duration) time.Duration {
 }
 
 func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse, error) {
-	most, window, pause := attemptLimits(tx, req.Way)
+	most, window, pause := attemptLimits(tx, req.Method)
 	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.KeyedHash("attempt", req.Name, tx.Caller().Device))
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
 	isKnown := req.Known && len(row.Attempts) < maxAttempts
@@ -78,7 +78,7 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 		}
 	}
 	switch wait := codeBackoff(unanswered, pause); {
-	case counted >= most && !isKnown && req.Way.Leads():
+	case counted >= most && !isKnown && req.Method.Leads():
 		return beginLong(tx, row, req.Id)
 	case counted >= most:
 		return nil, errTooMany()
@@ -88,7 +88,7 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: isKnown})
 	row.Until = tx.Now().Add(window).UnixMilli()
 	attempts.Put(tx, row)
-	return &pb.BeginAttemptResponse{AgainIn: uint32(codeBackoff(unanswered+1, pause) / time.Second)}, nil
+	return &pb.BeginAttemptResponse{RetryIn: uint32(codeBackoff(unanswered+1, pause) / time.Second)}, nil
 }
 
 // beginLong returns the long code that is valid now, or begins one.

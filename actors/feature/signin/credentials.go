@@ -21,7 +21,7 @@ const (
 
 // listed returns the credentials that stay. The approval of a link is used once.
 func listed(v entity.Viewer) []*pb.Credential {
-	return slices.DeleteFunc(user.Credentials.Edit(v).Credentials, func(c *pb.Credential) bool { return c.Way == pb.Credential_OTHER_DEVICE })
+	return slices.DeleteFunc(user.Credentials.Edit(v).Credentials, func(c *pb.Credential) bool { return c.Method == pb.Credential_OTHER_DEVICE })
 }
 
 func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResponse, error) {
@@ -40,7 +40,7 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 	}
 	resp.Former = warning(v)
 	if row, ok := reclaims.Get(v); ok {
-		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
+		resp.Reclaim = &pb.ReclaimItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
 	for key, d := range user.KnownDevices.Scan(v, nil) {
 		if key == thisDevice(v) && user.OnProbation(v, d) {
@@ -56,13 +56,13 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 }
 
 func item(c *pb.Credential) *pb.CredentialItem {
-	return &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt}
+	return &pb.CredentialItem{Id: c.Id, Method: c.Method, Label: c.Label, AddedAt: c.AddedAt}
 }
 
-func storeCredential(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
-	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
+func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCredentialResponse, error) {
+	c, resp := req.Proved.Credential, &pb.StoreCredentialResponse{}
 	allowed := requireConfirmed
-	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
+	if req.Present && (c.Method == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
 		allowed = requireTrusted
 	}
 	if err := cmp.Or(allowed(tx), requireNoReclaim(tx)); err != nil {
@@ -79,7 +79,7 @@ func storeCredential(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCred
 	switch {
 	case later:
 		beginNewNumber(tx, req)
-	case c.Way == pb.Credential_OTHER_DEVICE:
+	case c.Method == pb.Credential_OTHER_DEVICE:
 		add(tx, c, req.Replaces)
 	default:
 		if len(listed(tx)) == 0 {
@@ -98,10 +98,10 @@ func storeCredential(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCred
 // replace adds a credential, and ends what the earlier one of its kind has begun.
 func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
 	endConfirmations(tx)
-	if !allowsMultiple(c.Way) {
-		signOutProbationary(tx, c.Way)
+	if !allowsMultiple(c.Method) {
+		signOutProbationary(tx, c.Method)
 	}
-	if c.Way == pb.Credential_PHONE {
+	if c.Method == pb.Credential_PHONE {
 		dropNewNumber(tx)
 	}
 	add(tx, c, replaces)
@@ -112,18 +112,18 @@ func validateCredential(tx *entity.Tx, c *pb.Credential) error {
 	switch all := listed(tx); {
 	case utf8.RuneCountInString(c.Label) > maxLabelChars || strings.ContainsFunc(c.Label, unicode.IsControl):
 		return entity.Errorf(entity.Invalid, "a label or a hint has at most %d characters, in one line", maxLabelChars)
-	case allowsMultiple(c.Way) && len(all) >= maxCredentials:
+	case allowsMultiple(c.Method) && len(all) >= maxCredentials:
 		return entity.Errorf(entity.TooLarge, "you can have at most %d ways to sign in; remove one first", maxCredentials)
-	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Way == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
+	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Method == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
 		return entity.Errorf(entity.Conflict, "the recovery address must differ from the one with which you sign in; otherwise one mailbox would be both factors")
-	case c.Way == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
+	case c.Method == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
 		return entity.Errorf(entity.Conflict, "set a second password first")
 	}
 	return nil
 }
 
 // allowsMultiple reports whether a user can have more than one credential of a kind.
-func allowsMultiple(way pb.Credential_Way) bool {
+func allowsMultiple(way pb.Credential_Method) bool {
 	return way == pb.Credential_PASSKEY || way == pb.Credential_PROVIDER
 }
 
@@ -131,8 +131,8 @@ func allowsMultiple(way pb.Credential_Way) bool {
 // over that of the earlier one, and an anchor that comes back gets its own.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, formerAnchor(tx).GetCredential()
-	old := pb.FindCredential(own.Credentials, c.Way, "")
-	if old != nil && !allowsMultiple(c.Way) {
+	old := pb.FindCredential(own.Credentials, c.Method, "")
+	if old != nil && !allowsMultiple(c.Method) {
 		unlist(tx, own, old)
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
@@ -142,7 +142,7 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	} else {
 		own.LastId++
 		c = c.CloneVT()
-		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !allowsMultiple(c.Way) {
+		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !allowsMultiple(c.Method) {
 			c.Id = old.Id
 		}
 		if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
@@ -150,10 +150,10 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 		}
 	}
 	own.Credentials = append(own.Credentials, c)
-	if c.Way.Leads() {
-		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.HoldNameRequest{Name: c.Name, Replaces: replaces})
+	if c.Method.Leads() {
+		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: replaces})
 	}
-	changed(tx, own, c.Way, what)
+	changed(tx, own, c.Method, what)
 }
 
 // drop removes a credential, which may be nil.
@@ -163,10 +163,10 @@ func drop(tx *entity.Tx, c *pb.Credential) {
 	}
 	own := user.Credentials.Edit(tx)
 	unlist(tx, own, c)
-	if c.Way == pb.Credential_SECOND_PASSWORD {
+	if c.Method == pb.Credential_SECOND_PASSWORD {
 		unlist(tx, own, pb.FindCredential(own.Credentials, pb.Credential_RECOVERY_MAIL, ""))
 	}
-	changed(tx, own, c.Way, pb.SecurityEntry_CREDENTIAL_REMOVED)
+	changed(tx, own, c.Method, pb.SecurityEntry_CREDENTIAL_REMOVED)
 }
 
 // unlist takes a credential out of a list and frees its name. A wait that was about it ends.
@@ -175,20 +175,20 @@ func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
 		return
 	}
 	own.Credentials = slices.DeleteFunc(own.Credentials, func(other *pb.Credential) bool { return other.Id == c.Id })
-	if c.Way == pb.Credential_SECOND_PASSWORD || c.Way == pb.Credential_PHONE && own.NumberOnly {
+	if c.Method == pb.Credential_SECOND_PASSWORD || c.Method == pb.Credential_PHONE && own.NumberOnly {
 		own.ResetAt, own.NumberOnly = 0, false
 	}
-	if c.Way.Leads() {
+	if c.Method.Leads() {
 		account, _ := user.Accounts.Get(tx)
 		barName(tx, c)
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ReleaseNameRequest{Name: c.Name, UserId: account.UserId})
 	}
 }
 
-func changed(tx *entity.Tx, own *pb.OwnCredentials, way pb.Credential_Way, what pb.SecurityEntry_What) {
+func changed(tx *entity.Tx, own *pb.OwnCredentials, way pb.Credential_Method, what pb.SecurityEntry_What) {
 	user.Credentials.Put(tx, own)
 	if way != pb.Credential_OTHER_DEVICE {
-		user.LogSecurityEvent(tx, &pb.SecurityEntry{What: what, Way: way})
+		user.LogSecurityEvent(tx, &pb.SecurityEntry{What: what, Method: way})
 		tx.Emit(&pb.CredentialsChanged{})
 	}
 }
@@ -201,7 +201,7 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 	before := canSignIn(tx, named)
 	for _, c := range listed(tx) {
 		if c.Id == req.Id {
-			if own := user.Credentials.Edit(tx); c.Way == pb.Credential_PHONE && !numberConfirmed(tx) {
+			if own := user.Credentials.Edit(tx); c.Method == pb.Credential_PHONE && !numberConfirmed(tx) {
 				own.NumberRemovedAt = tx.Now().UnixMilli()
 				user.Credentials.Put(tx, own)
 			}
@@ -211,7 +211,7 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 			drop(tx, c)
 			applyServerOverride(tx)
 			endConfirmations(tx)
-			signOutProbationary(tx, c.Way)
+			signOutProbationary(tx, c.Method)
 		}
 	}
 	if before && !canSignIn(tx, named) && tx.Caller().Key() == "" {
@@ -226,7 +226,7 @@ func canSignIn(v entity.Viewer, hasUsername bool) bool {
 }
 
 func allowsSignIn(c *pb.Credential, hasUsername bool) bool {
-	return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && hasUsername
+	return c.Method.Leads() || c.Method == pb.Credential_PASSKEY || c.Method == pb.Credential_PASSWORD && hasUsername
 }
 
 func errLastMethod() error {
@@ -255,16 +255,16 @@ func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse,
 }
 
 // nameLost keeps no way back for a number that may have a new owner.
-func nameLost(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {
+func nameLost(tx *entity.Tx, req *pb.LoginNameLostRequest) (*pb.LoginNameLostResponse, error) {
 	for _, c := range user.Credentials.Edit(tx).Credentials {
-		if c.Name == req.Name && c.Way.Leads() {
+		if c.Name == req.Name && c.Method.Leads() {
 			if !dormant(tx) {
 				keepFormerAnchor(tx, c)
 			}
 			drop(tx, c)
 		}
 	}
-	return &pb.LoseCredentialResponse{}, nil
+	return &pb.LoginNameLostResponse{}, nil
 }
 
 // onAccountErased frees the names of an erased person.
@@ -274,7 +274,7 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 		all = append(all, f.Credential)
 	}
 	for _, c := range all {
-		if c.Way.Leads() {
+		if c.Method.Leads() {
 			barName(tx, c)
 			user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, c.Name))
 		}

@@ -23,15 +23,15 @@ const maxUsed = 30
 
 var used = entity.TableBy[pb.UsedProofKey]()
 
-func getState(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
+func getState(v *entity.View, _ *pb.GetLoginStateRequest) (*pb.GetLoginStateResponse, error) {
 	if user.RequireSelf(v) != nil {
-		return &pb.LookAtLoginResponse{Exists: true, Erased: user.IsErased(v)}, nil
+		return &pb.GetLoginStateResponse{Exists: true, Erased: user.IsErased(v)}, nil
 	}
 	// A device that came by a link has no guesses of its own until it has proved something. Otherwise the
 	// thief of one device could link others to get more.
 	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
-	return &pb.LookAtLoginResponse{
+	return &pb.GetLoginStateResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
 		Former: formerAnchor(v), Urgent: hasNewSecondPassword(v) || newNumbers.Has(v) || user.Credentials.Edit(v).ResetAt != 0, KeptOut: barFor(v) != nil,
 		Username: user.Profiles.Edit(v).Username,
@@ -44,8 +44,8 @@ func dormant(v entity.Viewer) bool {
 }
 
 // numberOnly reports whether nothing but a phone number speaks for the caller.
-func numberOnly(v entity.Viewer, first *pb.Proved) bool {
-	return first.Credential.Way == pb.Credential_PHONE && !isTrustedDevice(v)
+func numberOnly(v entity.Viewer, first *pb.VerifiedProof) bool {
+	return first.Credential.Method == pb.Credential_PHONE && !isTrustedDevice(v)
 }
 
 func create(tx *entity.Tx, req *pb.CreateAccountRequest) (*pb.CreateAccountResponse, error) {
@@ -59,13 +59,13 @@ func create(tx *entity.Tx, req *pb.CreateAccountRequest) (*pb.CreateAccountRespo
 	return &pb.CreateAccountResponse{}, nil
 }
 
-func signInDevice(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
+func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
-	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 && (login.TookBack || !req.TakeBack) {
-		return &pb.EnterResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
+	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 && (login.Reclaimed || !req.Reclaim) {
+		return &pb.SignInDeviceResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
 	}
 	if req.Create {
 		if _, err := create(tx, &pb.CreateAccountRequest{First: req.First.Credential}); err != nil {
@@ -75,7 +75,7 @@ func signInDevice(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error
 	created := req.Create && !user.Credentials.Edit(tx).SignedIn
 	with := anchor(tx)
 	anchored := same(with, req.First.Credential)
-	takes, away := req.TakeBack && anchored, !owns(tx, req.First)
+	takes, away := req.Reclaim && anchored, !owns(tx, req.First)
 	if away && (!takes || formerAnchor(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errProofUsed()
 	}
@@ -86,7 +86,7 @@ func signInDevice(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error
 	if err := cmp.Or(consumeProof(tx, req.First), useSecondFactor(tx, req.Second)); err != nil {
 		return nil, err
 	}
-	if req.TakeBack && !anchored {
+	if req.Reclaim && !anchored {
 		return nil, errNoAnchor(with)
 	}
 	if away {
@@ -98,44 +98,44 @@ func signInDevice(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error
 		}
 	}
 	tx.Emit(&pb.SignedIn{DeviceId: tx.Caller().Device, Model: req.Model, Os: req.Os, App: req.App})
-	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, TookBack: req.TakeBack}, req.City), Created: created}, nil
+	return &pb.SignInDeviceResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, Reclaimed: req.Reclaim}, req.City), Created: created}, nil
 }
 
 // missingFactor returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
 // may be the new owner of a number learns nothing about the account. With unlocks, the second password is not
 // asked for.
-func missingFactor(tx *entity.Tx, req *pb.EnterRequest, unlocks bool) *pb.EnterResponse {
+func missingFactor(tx *entity.Tx, req *pb.SignInDeviceRequest, unlocks bool) *pb.SignInDeviceResponse {
 	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
 	if unlocks {
 		password = nil
 	}
 	switch {
-	case req.Second != nil, req.First.Credential.Way == pb.Credential_PASSKEY, password == nil && !recycled:
+	case req.Second != nil, req.First.Credential.Method == pb.Credential_PASSKEY, password == nil && !recycled:
 		return nil
 	case password == nil:
-		return &pb.EnterResponse{Dormant: true}
+		return &pb.SignInDeviceResponse{Dormant: true}
 	case recycled:
-		return &pb.EnterResponse{Dormant: true, SecondFactor: &pb.SecondFactor{}}
+		return &pb.SignInDeviceResponse{Dormant: true, SecondFactor: &pb.SecondFactor{}}
 	}
-	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
+	return &pb.SignInDeviceResponse{SecondFactor: &pb.SecondFactor{
 		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
 		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
-		TakeBack: hasNewSecondPassword(tx) && same(anchor(tx), req.First.Credential),
+		Reclaim: hasNewSecondPassword(tx) && same(anchor(tx), req.First.Credential),
 	}}
 }
 
 // useSecondFactor uses a second factor, if there is one. A code for the recovery address removes the second
 // password.
-func useSecondFactor(tx *entity.Tx, p *pb.Proved) error {
+func useSecondFactor(tx *entity.Tx, p *pb.VerifiedProof) error {
 	switch {
 	case p == nil:
 		return nil
-	case p.Credential.Way == pb.Credential_MAIL && p.Credential.Name == user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetName():
+	case p.Credential.Method == pb.Credential_MAIL && p.Credential.Name == user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetName():
 		if err := requireNoReclaim(tx); err != nil {
 			return err
 		}
 		drop(tx, user.Credential(tx, pb.Credential_SECOND_PASSWORD))
-	case (p.Credential.Way == pb.Credential_SECOND_PASSWORD || p.Credential.Way == pb.Credential_PASSKEY) && owns(tx, p):
+	case (p.Credential.Method == pb.Credential_SECOND_PASSWORD || p.Credential.Method == pb.Credential_PASSKEY) && owns(tx, p):
 		stopReset(tx)
 	default:
 		return entity.Errorf(entity.Denied, "use your second password, a passkey, or a code for your recovery address")
@@ -144,13 +144,13 @@ func useSecondFactor(tx *entity.Tx, p *pb.Proved) error {
 }
 
 // owns reports whether a proof is for a credential that the user has now.
-func owns(v entity.Viewer, p *pb.Proved) bool {
+func owns(v entity.Viewer, p *pb.VerifiedProof) bool {
 	own, _ := user.Credentials.Get(v)
-	return p.Credential.Name != "" && pb.FindCredential(own.GetCredentials(), p.Credential.Way, p.Credential.Name) != nil
+	return p.Credential.Name != "" && pb.FindCredential(own.GetCredentials(), p.Credential.Method, p.Credential.Name) != nil
 }
 
 // consumeProof uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
-func consumeProof(tx *entity.Tx, p *pb.Proved) error {
+func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
 	lately, device := 0, fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
 	if isTrustedDevice(tx) || tx.Caller().Key() != "" {
 		device = tx.Caller().Device

@@ -18,7 +18,7 @@ const reservedFor = 10 * time.Minute
 // thief cannot push out the owner's.
 const maxFormerHolders = 8
 
-var barredFor = policy.NewDuration("suspension_outlasts_account", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
+var barredFor = policy.NewDuration("erased_suspension_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
 	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
 		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})
@@ -53,8 +53,8 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 
 // claim decides between two users who have the same name among their credentials: one of them loses it.
 // An account that exists wins against one that is only reserved.
-func claim(tx *entity.Tx, req *pb.HoldNameRequest) (*pb.HoldNameResponse, error) {
-	me, lost := tx.Caller(), &pb.LoseCredentialRequest{Name: req.Name}
+func claim(tx *entity.Tx, req *pb.ClaimLoginNameRequest) (*pb.ClaimLoginNameResponse, error) {
+	me, lost := tx.Caller(), &pb.LoginNameLostRequest{Name: req.Name}
 	switch old, held := holders.Get(tx); {
 	case !held, old.UserId == me.User && !req.Reserve:
 	case old.UserId != me.User && (old.UserId == req.Replaces || old.ReservedUntil != 0 && !req.Reserve):
@@ -63,14 +63,14 @@ func claim(tx *entity.Tx, req *pb.HoldNameRequest) (*pb.HoldNameResponse, error)
 		if !req.Reserve {
 			tx.Tell(me.Ref(), lost)
 		}
-		return &pb.HoldNameResponse{UserId: old.UserId}, nil
+		return &pb.ClaimLoginNameResponse{UserId: old.UserId}, nil
 	}
 	row := &pb.CredentialHolder{UserId: me.User}
 	if req.Reserve {
 		row.ReservedUntil = tx.Now().Add(reservedFor).UnixMilli()
 	}
 	holders.Put(tx, row)
-	return &pb.HoldNameResponse{UserId: me.User}, nil
+	return &pb.ClaimLoginNameResponse{UserId: me.User}, nil
 }
 
 func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse, error) {
@@ -80,13 +80,13 @@ func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse
 	return &pb.ReleaseNameResponse{}, nil
 }
 
-func setFormerHolder(tx *entity.Tx, req *pb.LeaveNameRequest) (*pb.LeaveNameResponse, error) {
+func setFormerHolder(tx *entity.Tx, req *pb.SetFormerHolderRequest) (*pb.SetFormerHolderResponse, error) {
 	if key := (pb.FormerHolderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)}); req.Until == 0 {
 		formerHolders.Delete(tx, key)
 	} else {
 		formerHolders.Put(tx, key, &pb.FormerHolder{UserId: req.UserId, Until: req.Until, AddedAt: req.AddedAt})
 	}
-	return &pb.LeaveNameResponse{}, nil
+	return &pb.SetFormerHolderResponse{}, nil
 }
 
 func bar(tx *entity.Tx, req *pb.BarNameRequest) (*pb.BarNameResponse, error) {

@@ -27,8 +27,8 @@ func numberConfirmed(v entity.Viewer) bool {
 
 // noteNumber notes a proof for a credential of the user, if that is their number. So it is not lost, and a
 // number that waits for that reason is a thief's. No trust is needed to stop it: a thief can take that away.
-func noteNumber(tx *entity.Tx, p *pb.Proved) {
-	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
+func noteNumber(tx *entity.Tx, p *pb.VerifiedProof) {
+	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); p.Credential.Method == pb.Credential_PHONE && tx.Caller().Key() == "" {
 		device.NumberConfirmedAt = tx.Now().UnixMilli()
 		putKnownDevice(tx, device)
 		dropNewNumber(tx)
@@ -37,9 +37,9 @@ func noteNumber(tx *entity.Tx, p *pb.Proved) {
 
 // numberWaits reports whether the credential of a request is a number that has to wait. It returns an error
 // if the caller has to get a code for the old one first.
-func numberWaits(tx *entity.Tx, req *pb.KeepCredentialRequest) (bool, error) {
+func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 	switch {
-	case req.Proved.Credential.Way != pb.Credential_PHONE || tx.Caller().Key() != "" || numberConfirmed(tx):
+	case req.Proved.Credential.Method != pb.Credential_PHONE || tx.Caller().Key() != "" || numberConfirmed(tx):
 		return false, nil
 	case user.Credential(tx, pb.Credential_PHONE) == nil:
 		return within(tx, user.Credentials.Edit(tx).NumberRemovedAt, numberDelay.Of(tx)), nil
@@ -50,13 +50,13 @@ func numberWaits(tx *entity.Tx, req *pb.KeepCredentialRequest) (bool, error) {
 }
 
 // replacesOnlyMethod reports whether a request replaces a lost number, without which nothing can be confirmed.
-func replacesOnlyMethod(tx *entity.Tx, req *pb.KeepCredentialRequest) bool {
+func replacesOnlyMethod(tx *entity.Tx, req *pb.StoreCredentialRequest) bool {
 	all := listed(tx)
-	return req.NumberLost && req.Proved.Credential.Way == pb.Credential_PHONE && len(all) == 1 && all[0].Way == pb.Credential_PHONE && !numberConfirmed(tx)
+	return req.NumberLost && req.Proved.Credential.Method == pb.Credential_PHONE && len(all) == 1 && all[0].Method == pb.Credential_PHONE && !numberConfirmed(tx)
 }
 
 // beginNewNumber begins the wait, also if another number was waiting.
-func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
+func beginNewNumber(tx *entity.Tx, req *pb.StoreCredentialRequest) {
 	end, _ := tx.WaitUntil(tx.MaxNow().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
 	c := req.Proved.Credential.CloneVT()
 	c.AddedAt, c.AddedBy = end.UnixMilli(), tx.Caller().Device

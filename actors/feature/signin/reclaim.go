@@ -14,7 +14,7 @@ import (
 // all other devices are signed out, and only the anchor and a second password that guards stay. If the device has
 // to wait, so does this. It then goes on whatever happens to that device, and no credential can change meanwhile.
 
-var reclaims = entity.OneRow[pb.TakeBack]()
+var reclaims = entity.OneRow[pb.Reclaim]()
 
 // beginReclaim is called when the caller's device has signed in with the anchor. If another device has begun,
 // the caller's takes its place, and the time stays. With unlocks the second password goes, too.
@@ -24,12 +24,12 @@ func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	stopReset(tx)
 	device, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	old, begun := reclaims.Get(tx)
-	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
+	row := &pb.Reclaim{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
 	switch own, _ := user.Credentials.Get(tx); {
 	case !user.OnProbation(tx, device):
 		reclaimAccount(tx, row)
 		return nil
-	case within(tx, max(own.TakeBackStoppedAt, own.TakenBackAt), confirmedFor): // Its owner may be changing a password that others know.
+	case within(tx, max(own.ReclaimStoppedAt, own.ReclaimedAt), confirmedFor): // Its owner may be changing a password that others know.
 		return entity.Errorf(entity.Exhausted, "a take-back of this account has just ended; try again in %d minutes", confirmedFor/time.Minute)
 	case begun:
 		row.At = min(row.At, old.At)
@@ -37,14 +37,14 @@ func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	if scheduleReclaim(tx, row) {
 		reclaimAccount(tx, row)
 	} else {
-		changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKE_BACK_BEGUN)
+		changed(tx, user.Credentials.Edit(tx), with.Method, pb.SecurityEntry_RECLAIM_STARTED)
 	}
 	return nil
 }
 
 // scheduleReclaim stores a row and sets its timer, unless its time is over.
-func scheduleReclaim(tx *entity.Tx, row *pb.TakeBack) (over bool) {
-	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.EndTakeBackRequest{})
+func scheduleReclaim(tx *entity.Tx, row *pb.Reclaim) (over bool) {
+	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.FinishReclaimRequest{})
 	if row.At = end.UnixMilli(); !over {
 		reclaims.Put(tx, row)
 	}
@@ -52,21 +52,21 @@ func scheduleReclaim(tx *entity.Tx, row *pb.TakeBack) (over bool) {
 }
 
 // finishReclaim runs as the device that has last asked. It may run early.
-func finishReclaim(tx *entity.Tx, _ *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
+func finishReclaim(tx *entity.Tx, _ *pb.FinishReclaimRequest) (*pb.FinishReclaimResponse, error) {
 	switch row := reclaims.Edit(tx); {
 	case row.Credential == nil || row.Device != tx.Caller().Device || !scheduleReclaim(tx, row):
-	case owns(tx, &pb.Proved{Credential: row.Credential}):
+	case owns(tx, &pb.VerifiedProof{Credential: row.Credential}):
 		reclaimAccount(tx, row)
 	default: // Another account has got the name. Without it no way in would be left.
 		dropReclaim(tx)
 	}
-	return &pb.EndTakeBackResponse{}, nil
+	return &pb.FinishReclaimResponse{}, nil
 }
 
-func reclaimAccount(tx *entity.Tx, row *pb.TakeBack) {
+func reclaimAccount(tx *entity.Tx, row *pb.Reclaim) {
 	forgetReclaim(tx)
 	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
-		if !same(row.Credential, c) && (c.Way != pb.Credential_SECOND_PASSWORD || row.Unlocks) {
+		if !same(row.Credential, c) && (c.Method != pb.Credential_SECOND_PASSWORD || row.Unlocks) {
 			drop(tx, c)
 		}
 	}
@@ -75,12 +75,12 @@ func reclaimAccount(tx *entity.Tx, row *pb.TakeBack) {
 		user.KnownDevices.Delete(tx, key)
 	}
 	own := user.Credentials.Edit(tx)
-	own.TakenBackAt, own.TakenBackBy = tx.Now().UnixMilli(), tx.Caller().Device
-	changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKEN_BACK)
+	own.ReclaimedAt, own.ReclaimedBy = tx.Now().UnixMilli(), tx.Caller().Device
+	changed(tx, own, row.Credential.Method, pb.SecurityEntry_RECLAIMED)
 }
 
 // rejectReclaim needs the anchor, and no trust: a thief can take that away.
-func rejectReclaim(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToTakeBackResponse, error) {
+func rejectReclaim(tx *entity.Tx, req *pb.RejectReclaimRequest) (*pb.RejectReclaimResponse, error) {
 	if err := requireSignedIn(tx); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func rejectReclaim(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectTo
 		return nil, entity.Errorf(entity.NotFound, "nobody is taking this account back")
 	case tx.Caller().Key() != "":
 		dropReclaim(tx)
-		return &pb.ObjectToTakeBackResponse{}, nil
+		return &pb.RejectReclaimResponse{}, nil
 	case !same(row.Credential, req.Proved.Credential):
 		return nil, errNoAnchor(row.Credential)
 	}
@@ -102,22 +102,22 @@ func rejectReclaim(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectTo
 		setConfirmed(tx)
 	}
 	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) })...)
-	return &pb.ObjectToTakeBackResponse{}, nil
+	return &pb.RejectReclaimResponse{}, nil
 }
 
 func dropReclaim(tx *entity.Tx) {
 	if row, ok := reclaims.Get(tx); ok {
 		forgetReclaim(tx)
 		own := user.Credentials.Edit(tx)
-		own.TakeBackStoppedAt = tx.Now().UnixMilli()
-		changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKE_BACK_STOPPED)
+		own.ReclaimStoppedAt = tx.Now().UnixMilli()
+		changed(tx, own, row.Credential.Method, pb.SecurityEntry_RECLAIM_STOPPED)
 	}
 }
 
 func forgetReclaim(tx *entity.Tx) {
 	if reclaims.Has(tx) {
 		reclaims.Delete(tx)
-		tx.CancelTimer(nil, &pb.EndTakeBackRequest{})
+		tx.CancelTimer(nil, &pb.FinishReclaimRequest{})
 	}
 }
 

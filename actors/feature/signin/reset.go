@@ -18,7 +18,7 @@ func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, err
 		return nil, errProofUsed()
 	case reclaims.Has(tx):
 		return nil, requireNoReclaim(tx)
-	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:
+	case req.First.Credential.Method == pb.Credential_OTHER_DEVICE:
 		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
 	}
 	if err := requireNotNextAnchor(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {

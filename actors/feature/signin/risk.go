@@ -17,7 +17,7 @@ const (
 )
 
 // riskSignals returns what is unusual about a sign-in on a new device.
-func riskSignals(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
+func riskSignals(tx *entity.Tx, req *pb.SignInDeviceRequest) (all []pb.SecurityEntry_Risk) {
 	usualNetwork, tooFar, lately := false, false, 0
 	for _, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.OnProbation(tx, d) {
@@ -39,7 +39,7 @@ func riskSignals(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Do
 		pb.SecurityEntry_NEW_SIM_CARD:       req.First.NewSimCard,
 	} {
 		if applies {
-			all = append(all, pb.SecurityEntry_Doubt(doubt))
+			all = append(all, pb.SecurityEntry_Risk(doubt))
 		}
 	}
 	return all

@@ -45,7 +45,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Before(beforeSignOutDevice),
 	entity.Before(trusted[*pb.ExportRequest]),
 	entity.Before(beforeDownloadExport),
-	entity.Before(trusted[*pb.SetIdleRequest]),
+	entity.Before(trusted[*pb.SetIdleDaysRequest]),
 	entity.Before(trusted[*pb.OpenCalendarRequest]),
 
 	entity.Query(list),

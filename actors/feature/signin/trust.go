@@ -58,25 +58,25 @@ func distrust(tx *entity.Tx) {
 
 // recordSignIn records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
 // except with two factors.
-func recordSignIn(tx *entity.Tx, req *pb.EnterRequest) {
-	way, device := req.First.Credential.Way, user.KnownDevices.Edit(tx, thisDevice(tx))
-	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
+func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
+	way, device := req.First.Credential.Method, user.KnownDevices.Edit(tx, thisDevice(tx))
+	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Method: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:
-		entry.Doubts, device.ApprovedBy = []pb.SecurityEntry_Doubt{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
+		entry.Risks, device.ApprovedBy = []pb.SecurityEntry_Risk{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
 	case own.SignedIn || req.First.NewSimCard || hasOlderDevice(tx, tx.Now().UnixMilli()):
-		entry.Doubts = riskSignals(tx, req)
+		entry.Risks = riskSignals(tx, req)
 	}
 	user.LogSecurityEvent(tx, entry)
-	if len(entry.Doubts) > 0 {
+	if len(entry.Risks) > 0 {
 		device.Unusual, device.Reminder = entry, entry
 		remindLater(tx, device)
 	}
 	switch {
 	case req.Second != nil || way == pb.Credential_PASSKEY:
 		device.TrustedAt = 0
-	case len(entry.Doubts) > 1:
+	case len(entry.Risks) > 1:
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
 	}
 	if way != pb.Credential_OTHER_DEVICE && !tooWeak(tx, req.First) || req.Second != nil && !tooWeak(tx, req.Second) {
@@ -159,14 +159,14 @@ func requireConfirmed(v entity.Viewer) error {
 
 func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginResponse, error) {
 	err, twoSteps := requireTrusted(tx), user.Credential(tx, pb.Credential_SECOND_PASSWORD) != nil
-	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Way == pb.Credential_PHONE
+	onlyNumber := twoSteps && req.Number && req.Proved.Credential.Method == pb.Credential_PHONE
 	switch {
 	case err != nil:
 	case twoSteps && !onlyNumber:
 		err = useSecondFactor(tx, req.Proved)
 	case owns(tx, req.Proved) && tooWeak(tx, req.Proved) && !req.Number:
 		err = entity.Errorf(entity.Denied, "this is too new in your account to confirm a change; use your password or your passkey")
-	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
+	case owns(tx, req.Proved) && req.Proved.Credential.Method != pb.Credential_OTHER_DEVICE:
 		err = consumeProof(tx, req.Proved)
 	default:
 		err = entity.Errorf(entity.Denied, "this does not belong to your account")
@@ -269,7 +269,7 @@ func trusted[Req proto.Message](tx *entity.Tx, _ Req) error {
 	return cmp.Or(requireTrusted(tx), requireNoReclaim(tx))
 }
 
-func beforeDownloadExport(tx *entity.Tx, req *pb.TakeExportRequest) error {
+func beforeDownloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) error {
 	if req.Operator {
 		return nil
 	}

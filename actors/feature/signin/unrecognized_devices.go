@@ -19,8 +19,8 @@ func endConfirmations(tx *entity.Tx) {
 }
 
 // signOutProbationary signs out the devices that wait, and came in a way whose credential is gone.
-func signOutProbationary(tx *entity.Tx, way pb.Credential_Way) {
-	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetWay() == way })...)
+func signOutProbationary(tx *entity.Tx, way pb.Credential_Method) {
+	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetMethod() == way })...)
 }
 
 // rejectDevice ends the device of a stranger, and later ones that the owner has not accepted. Following
@@ -43,9 +43,9 @@ func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
 	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
-	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), same(nextAnchor(tx), c):
+	case c.Method == pb.Credential_SECOND_PASSWORD, same(with, c), same(nextAnchor(tx), c):
 		return false
-	case name != nil && tooWeak(tx, &pb.Proved{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
+	case name != nil && tooWeak(tx, &pb.VerifiedProof{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
 		return false // Without it the new name would be the anchor.
 	}
 	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return allowsSignIn(other, named) })

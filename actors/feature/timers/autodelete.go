@@ -31,7 +31,7 @@ func expirePage(p *policy.Policy) int {
 	return min(entity.StepReads.Of(p)/expireReads, entity.StepWrites.Of(p)/expireWrites)
 }
 
-var retentionRows = entity.TableBy[pb.KeepingKey]() // by the first seq of the section
+var retentionRows = entity.TableBy[pb.RetentionPeriodKey]() // by the first seq of the section
 
 // sections contains all sections of a conversation. There are few, because the number of
 // changes is limited.
@@ -45,10 +45,10 @@ var sections = entity.NewDerived(retentionRows, func(v entity.Viewer) (all []sec
 // section is a range of the log whose messages have the same retention period.
 type section struct {
 	from uint64
-	*pb.Keeping
+	*pb.RetentionPeriod
 }
 
-func (s section) key() pb.KeepingKey { return pb.KeepingKey{Seq: s.from} }
+func (s section) key() pb.RetentionPeriodKey { return pb.RetentionPeriodKey{Seq: s.from} }
 
 // maxSections is the largest number of sections in a conversation.
 const maxSections = 64
@@ -58,7 +58,7 @@ const maxSections = 64
 func currentSection(v entity.Viewer) (last section, ok bool) {
 	all := sections.Of(v)
 	if len(all) == 0 {
-		return section{Keeping: &pb.Keeping{}}, false
+		return section{RetentionPeriod: &pb.RetentionPeriod{}}, false
 	}
 	return all[len(all)-1], true
 }
@@ -87,7 +87,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 		return nil, entity.Errorf(entity.TooLarge, "the time was changed too often; try again when older messages have been deleted")
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})
-	retentionRows.Put(tx, pb.KeepingKey{Seq: seq}, &pb.Keeping{Seconds: req.Seconds})
+	retentionRows.Put(tx, pb.RetentionPeriodKey{Seq: seq}, &pb.RetentionPeriod{Seconds: req.Seconds})
 	info := conversation.Info.Edit(tx)
 	info.AutoDeleteSeconds = req.Seconds
 	conversation.Info.Put(tx, info)

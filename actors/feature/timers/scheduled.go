@@ -16,7 +16,7 @@ import (
 
 var (
 	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
-	sendOrder   = entity.TableBy[pb.ScheduledTurnKey]()
+	sendOrder   = entity.TableBy[pb.ScheduledOrderKey]()
 	waitingHead = entity.OneRow[pb.ScheduledHead]()
 )
 
@@ -65,7 +65,7 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	return conversation.RequireContent(tx, row.Content) // Now, while they can be told. It is checked again when it is sent.
 }
 
-// timeToFetch is how long the files of a message must last after it is sent. It is half of the shortest file_life.
+// timeToFetch is how long the files of a message must last after it is sent. It is half of the shortest file_ttl.
 const timeToFetch = 12 * time.Hour
 
 // requireFiles refuses a message whose files would be gone before its readers have them.
@@ -90,7 +90,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	if replaces {
 		sendOrder.Delete(tx, sendOrderKey(key, old))
 	}
-	sendOrder.Put(tx, sendOrderKey(key, row), &pb.ScheduledTurn{})
+	sendOrder.Put(tx, sendOrderKey(key, row), &pb.ScheduledOrder{})
 	conversation.ReserveFiles(tx, filesOnlyIn(row, old), false)
 	conversation.ReserveFiles(tx, filesOnlyIn(old, row), true)
 	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
@@ -105,8 +105,8 @@ func filesOnlyIn(one, other *pb.ScheduledMessage) []string {
 	return slices.DeleteFunc(conversation.Files(one.GetContent()), func(ref string) bool { return slices.Contains(common, ref) })
 }
 
-func sendOrderKey(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTurnKey {
-	return pb.ScheduledTurnKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
+func sendOrderKey(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledOrderKey {
+	return pb.ScheduledOrderKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
 }
 
 // drop deletes a message with its timer, and lets its files go.
@@ -202,10 +202,10 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 
 // predatesReclaim reports whether a message is from before its author took their account back, and so may be a thief's.
 // So may one that another device has changed in the seconds after: its call was on its way.
-func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStandingResponse) bool {
+func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStatusResponse) bool {
 	const onItsWay = 10 * time.Second
-	after := time.Duration(row.ChangedAt-author.GetTakenBackAt()) * time.Millisecond
-	return author.GetTakenBackAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.TakenBackBy)
+	after := time.Duration(row.ChangedAt-author.GetReclaimedAt()) * time.Millisecond
+	return author.GetReclaimedAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.ReclaimedBy)
 }
 
 // beforeForgetPerson deletes what waits for an erased person, or the next one with their id would get it. The
@@ -303,7 +303,7 @@ func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 		send.Reply = row.Reply
 	}
 	tx.Continue(send)
-	tx.Continue(&pb.SettleScheduledRequest{Member: key.Member, Id: key.Id})
+	tx.Continue(&pb.FinishScheduledRequest{Member: key.Member, Id: key.Id})
 }
 
 // beforeSend notes that a scheduled message was sent. A refusal takes that back, like all else.
@@ -321,7 +321,7 @@ func markSent(tx *entity.Tx, sent bool) (before bool) {
 	return before
 }
 
-func finishScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleScheduledResponse, error) {
+func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishScheduledResponse, error) {
 	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
 	switch row := waiting.Edit(tx, key); {
 	case !row.Leaving: // An erasure has deleted it.
@@ -333,12 +333,12 @@ func finishScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleS
 		tx.TellAt(key.AppendTo(nil), due(row), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
 		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	}
-	return &pb.SettleScheduledResponse{}, nil
+	return &pb.FinishScheduledResponse{}, nil
 }
 
 // firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.
 func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
-	for turn := range sendOrder.Scan(tx, pb.ScheduledTurnByMember(key.Member)) {
+	for turn := range sendOrder.Scan(tx, pb.ScheduledOrderByMember(key.Member)) {
 		first := pb.ScheduledMessageKey{Member: key.Member, Id: turn.Id}
 		if earlier, ok := waiting.Get(tx, first); ok && earlier.At <= row.At {
 			return first, earlier

@@ -58,7 +58,7 @@ func (l caseLoad) within(all, theirs int) bool { return l.all < all && l.theirs 
 
 // hasCapacity reports whether the operator has room for a case. Half of it is for grave ones, or an owner could fill it with trifles.
 func (l caseLoad) hasCapacity(c *pb.ReportCase) bool {
-	if c.Grave {
+	if c.Severe {
 		return l.within(maxForOperator, maxForOperatorOfOne)
 	}
 	return l.within(maxForOperator/2, maxForOperatorOfOne/2)
@@ -87,13 +87,13 @@ func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.Re
 func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
 	id, was := caseAbout(tx, found)
 	about := cmp.Or(was, found.About).CloneVT()
-	about.Grave = about.Grave || isSevere(said.Reason)
+	about.Severe = about.Severe || isSevere(said.Reason)
 	var onDuty []*pb.Member
 	if !needsOperator(tx, about) {
 		onDuty = conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
-	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
+	needsOperator := len(onDuty) == 0 || about.Severe || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
 	about.ForOperator = about.ForOperator || needsOperator && operator.hasCapacity(about)
 	switch {
 	case isSevere(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.
@@ -110,7 +110,7 @@ func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseRep
 	default:
 		return entity.Errorf(entity.TooLarge, "the moderators of this tribe have too many open reports; try again later")
 	}
-	key, graver := pb.CaseReportKey{Id: id, User: tx.Caller().Number}, about.Grave != was.GetGrave()
+	key, graver := pb.CaseReportKey{Id: id, User: tx.Caller().Number}, about.Severe != was.GetSevere()
 	switch again := statements.Has(tx, key); {
 	case again && !graver: // They have sent it twice at once.
 		return nil
@@ -143,7 +143,7 @@ func openCase(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint
 		copies.Put(tx, key, &pb.CaseCopy{Content: content})
 	}
 	conversation.ReserveFiles(tx, about.Refs, false)
-	tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(reportTTL.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
+	tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(reportTTL.Of(tx)), &pb.ExpireReportRequest{CaseId: key.Id})
 	return key.Id
 }
 
@@ -231,7 +231,7 @@ func readsTexts(v entity.Viewer) bool {
 	if v.Caller().IsTenant() {
 		return true
 	}
-	me, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: v.Caller().User})
+	me, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User})
 	return err == nil && !me.Minor
 }
 
@@ -311,7 +311,7 @@ func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 		return err
 	}
 	// A dismissal is not in the admin log, where a moderator would read that they were reported.
-	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REPORT_DECIDED, UserId: c.Accused, Name: reason})
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REPORT_DECIDED, UserId: c.Accused, Name: reason})
 	switch {
 	case c.ItemId != 0:
 		tx.Continue(&pb.RemoveReportedRequest{Seq: c.Seq, ItemId: c.ItemId})
@@ -338,7 +338,7 @@ func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	case conversation.HasPosts(tx):
 		moderates = requireModerator(tx) == nil
 	case conversation.IsThread(tx):
-		notice.ConversationId, notice.Kind, notice.PlaceId = conversation.Of(tx).Under, pb.ReportCase_COMMENT, tx.Self().ID
+		notice.ConversationId, notice.Kind, notice.PlaceId = conversation.Of(tx).ParentId, pb.ReportCase_COMMENT, tx.Self().ID
 		if moderates = tx.Caller().IsTenant(); !moderates {
 			above := conversation.ParentPostAccess(tx, tx.Caller().User)
 			moderates = above.GetModerates() && !above.Page
@@ -372,7 +372,7 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	copies.Delete(tx, key)
 	statements.DeleteAll(tx, pb.CaseReportById(id))
 	conversation.ReserveFiles(tx, c.Refs, true)
-	tx.CancelTimer(key.AppendTo(nil), &pb.ReportLapsesRequest{})
+	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireReportRequest{})
 	if c.ForOperator {
 		syncOperatorQueue(tx, id, c, true)
 	}
@@ -395,7 +395,7 @@ func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 
 // expire closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended, except
 // those of the operator: otherwise an owner could destroy the evidence.
-func expire(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse, error) {
+func expire(tx *entity.Tx, req *pb.ExpireReportRequest) (*pb.ExpireReportResponse, error) {
 	if req.CaseId == 0 {
 		closed := 0
 		for key, c := range cases.Scan(tx, nil) {
@@ -417,5 +417,5 @@ func expire(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesRespons
 			closeCase(tx, key.Id, c)
 		}
 	}
-	return &pb.ReportLapsesResponse{}, nil
+	return &pb.ExpireReportResponse{}, nil
 }

@@ -9,7 +9,7 @@ import (
 	"kith/actors/policy"
 )
 
-var grace = policy.NewDuration("tribe_grace", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+var grace = policy.NewDuration("tribe_grace_period", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long the members of a dissolved tribe can still read it, and its owner can restore it. 7 d: most people look in once a week."})
 
 func errFrozen() error {
@@ -50,17 +50,17 @@ const endNoticeBatch = 50
 
 // tellOfEndAfter uses a timer, because it replaces the last one: however often the owner changes their mind, there is one walk.
 func tellOfEndAfter(tx *entity.Tx, user uint64) {
-	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.TellOfTribeEndRequest{After: user})
+	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.NotifyDissolvedRequest{After: user})
 }
 
 // notifyDissolved gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
-func notifyDissolved(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEndResponse, error) {
+func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyDissolvedResponse, error) {
 	info, left := conversation.Of(tx), endNoticeBatch
 	if !isTribe(tx) || info.DissolvedAt != 0 {
-		return &pb.TellOfTribeEndResponse{}, nil
+		return &pb.NotifyDissolvedResponse{}, nil
 	}
 	owner := conversation.Owner(tx)
-	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.PresentKey{User: req.After}) {
+	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: req.After}) {
 		if m, _ := conversation.Members.Get(tx, pb.MemberKey(key)); m.Role != pb.Role_OWNER {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_DISSOLVED, By: owner, Withdrawn: !info.Frozen})
 		}
@@ -69,7 +69,7 @@ func notifyDissolved(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTr
 			break
 		}
 	}
-	return &pb.TellOfTribeEndResponse{}, nil
+	return &pb.NotifyDissolvedResponse{}, nil
 }
 
 func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {
@@ -128,7 +128,7 @@ func beforeDissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 // onGroupDissolved runs however a tribe, or a group of one, has come to its end.
 func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if inTribe(tx) {
-		tell(tx, conversation.Of(tx).Under, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})
+		tell(tx, conversation.Of(tx).ParentId, &pb.AttachTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})
 	}
 	if !isTribe(tx) {
 		return nil
@@ -147,7 +147,7 @@ func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	groups.DeleteAll(tx, nil)
 	recordRows.DeleteAll(tx, nil)
 	recordPlaces.DeleteAll(tx, nil)
-	tx.Continue(&pb.ReportLapsesRequest{})
+	tx.Continue(&pb.ExpireReportRequest{})
 	tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	return nil
 }

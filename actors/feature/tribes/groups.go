@@ -21,7 +21,7 @@ const (
 
 var (
 	groups      = entity.TableBy[pb.TribeGroupKey]()
-	leaveCounts = entity.OneRow[pb.TribeShuts]()
+	leaveCounts = entity.OneRow[pb.TribeLeaveCount]()
 )
 
 // createGroup runs on the new group.
@@ -36,7 +36,7 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 		return nil, err
 	}
 	info := &pb.Conversation{
-		Type: pb.Conversation_GROUP, Under: req.TribeId, CreatedAt: tx.Now().UnixMilli(),
+		Type: pb.Conversation_GROUP, ParentId: req.TribeId, CreatedAt: tx.Now().UnixMilli(),
 		Name: req.Name, Announcement: req.Announcement, JoinRule: cmp.Or(req.JoinRule, pb.JoinRule_OPEN),
 		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
 	}
@@ -44,7 +44,7 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
-	tell(tx, req.TribeId, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID})
+	tell(tx, req.TribeId, &pb.AttachTribeGroupRequest{GroupId: tx.Self().ID})
 	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
@@ -52,12 +52,12 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.RequireNameRights(tx, me, req.Name, req.Announcement)
 }
 
-func memberStatus(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
+func memberStatus(v *entity.View, req *pb.TribeMemberStatusRequest) (*pb.TribeMemberStatusResponse, error) {
 	m, here := conversation.Member(v, req.UserId)
 	if !here {
-		return &pb.TribeStandingResponse{}, nil
+		return &pb.TribeMemberStatusResponse{}, nil
 	}
-	return &pb.TribeStandingResponse{Role: m.Role, Denied: conversation.DeniedInGroups(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
+	return &pb.TribeMemberStatusResponse{Role: m.Role, Denied: conversation.DeniedInGroups(v, m).List(), Moderates: conversation.Can(v, m, pb.Right_DELETE_MESSAGES)}, nil
 }
 
 func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {
@@ -117,7 +117,7 @@ func requireTribeMembers(tx *entity.Tx, users []string) error {
 // question is another one, too.
 func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
 	since, _ := leaveCounts.Get(tx)
-	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).Under, UserIds: users, Shuts: since.GetCount()})
+	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).ParentId, UserIds: users, Generation: since.GetCount()})
 }
 
 // beforeInvite refuses invitations that nobody could accept. It leaves all other refusals to Groups.Invite.
@@ -137,10 +137,10 @@ func beforeInvite(tx *entity.Tx, req *pb.InviteRequest) error {
 // inTribe reports whether this is a group of a tribe.
 func inTribe(v entity.Viewer) bool {
 	info := conversation.Of(v)
-	return info.GetType() == pb.Conversation_GROUP && info.Under != 0
+	return info.GetType() == pb.Conversation_GROUP && info.ParentId != 0
 }
 
-func beforeEvict(tx *entity.Tx, _ *pb.TakeOutRequest) error {
+func beforeEvict(tx *entity.Tx, _ *pb.EvictRequest) error {
 	invalidateAdmissions(tx)
 	return nil
 }
@@ -155,7 +155,7 @@ func invalidateAdmissions(tx *entity.Tx) {
 }
 
 // attachGroup runs on the tribe, which has the last word about a new group.
-func attachGroup(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupResponse, error) {
+func attachGroup(tx *entity.Tx, req *pb.AttachTribeGroupRequest) (*pb.AttachTribeGroupResponse, error) {
 	switch key := (pb.TribeGroupKey{Conversation: req.GroupId}); {
 	case req.Ended && groups.Has(tx, key):
 		groups.Delete(tx, key)
@@ -169,7 +169,7 @@ func attachGroup(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeG
 		tell(tx, req.GroupId, &pb.ReviewTribeGroupRequest{})
 		tx.Signal(&pb.TribeGroupsChanged{})
 	}
-	return &pb.AdoptTribeGroupResponse{}, nil
+	return &pb.AttachTribeGroupResponse{}, nil
 }
 
 func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGroupResponse, error) {
@@ -180,7 +180,7 @@ func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGrou
 	page, cursor := conversation.MembersAfter(tx, after, limit)
 	said, err := askTribe(tx, page)
 	for _, id := range said.GetOutsiders() {
-		tx.Continue(&pb.TakeOutRequest{User: tx.Person(id).Number})
+		tx.Continue(&pb.EvictRequest{User: tx.Person(id).Number})
 	}
 	if invalidateAdmissions(tx); cursor != "" {
 		tx.Continue(&pb.ReviewTribeGroupRequest{Cursor: cursor})
@@ -236,7 +236,7 @@ func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTrib
 // detach closes the group, because it was open only to the tribe.
 func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupResponse, error) {
 	if info := conversation.Info.Edit(tx); inTribe(tx) && info.DissolvedAt == 0 {
-		info.Under, info.JoinRule = 0, pb.JoinRule_INVITED
+		info.ParentId, info.JoinRule = 0, pb.JoinRule_INVITED
 		conversation.Info.Put(tx, info)
 		leaveCounts.Delete(tx)
 		tx.EmitAnonymous(&pb.GroupDetached{})

@@ -24,7 +24,7 @@ var (
 		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
 	maxJoined = policy.NewInt("max_tribes_joined", 100, policy.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
 		About: "bounds the tribes that one person is in. 100, as in Discord."})
-	recordTTL = policy.NewDuration("tribe_record_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	recordTTL = policy.NewDuration("tribe_record_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
 )
 
@@ -49,15 +49,15 @@ func onJoin(tx *entity.Tx, users []string, by uint32) error {
 				return err
 			}
 		}
-		tx.CancelTimer(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+		tx.CancelTimer(recordsTimer(m.Number), &pb.ExpireTribeRecordsRequest{})
 		record(tx, m.Number, &pb.TribeRecord{What: joinRecordKind(m.How), By: by})
-		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
+		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.SyncTribeMembershipRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
 	}
 	return nil
 }
 
 func requireRoom(tx *entity.Tx, id string, founds bool) error {
-	has, err := entity.Ask[*pb.RoomForTribeResponse](tx, &pb.RoomForTribeRequest{UserId: id})
+	has, err := entity.Ask[*pb.CheckTribeLimitsResponse](tx, &pb.CheckTribeLimitsRequest{UserId: id})
 	switch {
 	case err != nil:
 		return err
@@ -95,7 +95,7 @@ func onMemberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
 
 // recordExit runs while the person still counts as a member. A tribe, or a group of one, ends with its last member.
 func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
-	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.Under != 0) {
+	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.ParentId != 0) {
 		tx.Continue(&pb.DisbandRequest{})
 	}
 	if !isTribe(tx) {
@@ -103,7 +103,7 @@ func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	}
 	m, _ := conversation.Member(tx, id)
 	record(tx, m.Number, row)
-	tx.TellAtAnonymous(recordsTimer(m.Number), tx.Now().Add(recordTTL.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	tx.TellAtAnonymous(recordsTimer(m.Number), tx.Now().Add(recordTTL.Of(tx)), &pb.ExpireTribeRecordsRequest{Member: m.Number})
 	removeFromGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
@@ -127,7 +127,7 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 
 func removeFromGroups(tx *entity.Tx, id string, expelled bool) {
 	for key := range groups.Scan(tx, nil) {
-		tell(tx, key.Conversation, &pb.TakeOutRequest{User: tx.Person(id).Number, Expelled: expelled})
+		tell(tx, key.Conversation, &pb.EvictRequest{User: tx.Person(id).Number, Expelled: expelled})
 	}
 }
 
@@ -155,7 +155,7 @@ func dropRecords(tx *entity.Tx, member uint32, keep int) {
 	}
 }
 
-func expireRecords(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecordsEndResponse, error) {
+func expireRecords(tx *entity.Tx, req *pb.ExpireTribeRecordsRequest) (*pb.ExpireTribeRecordsResponse, error) {
 	last := int64(0)
 	for _, row := range recordRows.Scan(tx, pb.TribeRecordByMember(req.Member)) {
 		last = row.At
@@ -165,10 +165,10 @@ func expireRecords(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeReco
 	} else {
 		dropRecords(tx, req.Member, 0)
 	}
-	return &pb.TribeRecordsEndResponse{}, nil
+	return &pb.ExpireTribeRecordsResponse{}, nil
 }
 
-func membershipLog(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecordsResponse, error) {
+func membershipLog(v *entity.View, req *pb.MembershipLogRequest) (*pb.MembershipLogResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil {
 		return nil, err
@@ -185,7 +185,7 @@ func membershipLog(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecord
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.TribeRecordsResponse{}
+	resp := &pb.MembershipLogResponse{}
 	resp.Records, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.TribeRecordItem) bool) {
 		for key := range recordsBefore(v, req.UserId, cmp.Or(before, math.MaxUint64)) {
 			row, _ := recordRows.Get(v, key)
@@ -227,7 +227,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		return nil
 	}
 	dropRecords(tx, m.Number, 0)
-	tx.CancelTimer(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
+	tx.CancelTimer(recordsTimer(m.Number), &pb.ExpireTribeRecordsRequest{})
 	if t := conversation.Tribes.Edit(tx); t.CoverBy == m.Number {
 		dropCover(tx, t)
 		conversation.Tribes.Put(tx, t)
@@ -242,7 +242,7 @@ func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER || req.Role != pb.Role_OWNER || req.UserId == me.UserId {
 		return nil
 	}
-	has, err := entity.Ask[*pb.RoomForTribeResponse](tx, &pb.RoomForTribeRequest{UserId: req.UserId})
+	has, err := entity.Ask[*pb.CheckTribeLimitsResponse](tx, &pb.CheckTribeLimitsRequest{UserId: req.UserId})
 	if err == nil && !has.ToOwn {
 		return entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
@@ -251,7 +251,7 @@ func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 
 func onRoleChanged(tx *entity.Tx, e *pb.RoleChanged) error {
 	if isTribe(tx) {
-		tx.Tell(entity.User(tx.Self().Tenant, e.UserId), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: e.Role == pb.Role_OWNER})
+		tx.Tell(entity.User(tx.Self().Tenant, e.UserId), &pb.SyncTribeMembershipRequest{ConversationId: tx.Self().ID, Owner: e.Role == pb.Role_OWNER})
 	}
 	return nil
 }
@@ -286,32 +286,32 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 	return resp, nil
 }
 
-func checkLimits(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, error) {
+func checkLimits(v *entity.View, _ *pb.CheckTribeLimitsRequest) (*pb.CheckTribeLimitsResponse, error) {
 	return capacityOf(v), nil
 }
 
-func capacityOf(v entity.Viewer) *pb.RoomForTribeResponse {
+func capacityOf(v entity.Viewer) *pb.CheckTribeLimitsResponse {
 	joined, owned := 0, 0
 	for _, row := range user.Tribes.Scan(v, nil) {
 		if joined++; row.Owner {
 			owned++
 		}
 	}
-	return &pb.RoomForTribeResponse{ToJoin: joined < maxJoined.Of(v), ToOwn: owned < maxOwned.Of(v)}
+	return &pb.CheckTribeLimitsResponse{ToJoin: joined < maxJoined.Of(v), ToOwn: owned < maxOwned.Of(v)}
 }
 
 // syncMembership enforces the limits: who has got past them, because somebody has added them or with many calls at once, leaves again.
-func syncMembership(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeResponse, error) {
+func syncMembership(tx *entity.Tx, req *pb.SyncTribeMembershipRequest) (*pb.SyncTribeMembershipResponse, error) {
 	key := pb.OwnTribeKey{Conversation: req.ConversationId}
 	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
 	switch has := capacityOf(tx); {
 	case !known || d.Left || !req.Fresh && !user.Tribes.Has(tx, key):
 	case req.Fresh && (!has.ToJoin || req.Owner && !has.ToOwn):
-		tell(tx, req.ConversationId, &pb.TakeOutRequest{User: tx.Self().ID})
+		tell(tx, req.ConversationId, &pb.EvictRequest{User: tx.Self().ID})
 	default:
 		user.Tribes.Put(tx, key, &pb.OwnTribe{Owner: req.Owner})
 	}
-	return &pb.BelongsToTribeResponse{}, nil
+	return &pb.SyncTribeMembershipResponse{}, nil
 }
 
 func onDialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {

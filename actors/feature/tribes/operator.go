@@ -27,8 +27,8 @@ func needsOperator(v entity.Viewer, c *pb.ReportCase) bool {
 
 // syncOperatorQueue brings the operator's list up to date with a case.
 func syncOperatorQueue(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
-	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.FileReportRequest{
-		Row: &pb.OperatorCase{ConversationId: tx.Self().ID, CaseId: id, Kind: c.Kind, At: c.At, Grave: c.Grave}, Closed: closed,
+	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.UpdateReportQueueRequest{
+		Row: &pb.OperatorCase{ConversationId: tx.Self().ID, CaseId: id, Kind: c.Kind, At: c.At, Severe: c.Severe}, Closed: closed,
 	})
 }
 
@@ -37,22 +37,22 @@ func syncOperatorQueue(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) 
 // PendingOperatorCases returns how many cases wait for the operator. v is a view of entity.TenantRef.
 func PendingOperatorCases(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
 
-func updateQueue(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
+func updateQueue(tx *entity.Tx, req *pb.UpdateReportQueueRequest) (*pb.UpdateReportQueueResponse, error) {
 	row, all := req.Row, waitingCounts.Edit(tx)
-	for rank, count := range []*uint32{&all.Grave, &all.Others} {
+	for rank, count := range []*uint32{&all.Severe, &all.Others} {
 		key := pb.OperatorCaseKey{Rank: uint32(rank), Id: row.GetCaseId(), Conversation: row.GetConversationId()}
 		if waitingCases.Has(tx, key) {
 			waitingCases.Delete(tx, key)
 			*count--
 		}
-		if row != nil && !req.Closed && row.Grave == (count == &all.Grave) {
+		if row != nil && !req.Closed && row.Severe == (count == &all.Severe) {
 			waitingCases.Put(tx, key, row)
 			*count++
 			tx.EmitAnonymous(&pb.ReportEscalated{Report: row})
 		}
 	}
 	waitingCounts.Put(tx, all)
-	return &pb.FileReportResponse{}, nil
+	return &pb.UpdateReportQueueResponse{}, nil
 }
 
 func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingReportsResponse, error) {
@@ -75,7 +75,7 @@ func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingRepo
 // checkWaiting counts the list again.
 func checkWaiting(v *entity.View, report func(sentence string)) {
 	n, all := uint32(waitingCases.Count(v, nil)), PendingOperatorCases(v)
-	if n != all.Grave+all.Others {
-		report(fmt.Sprintf("%d cases wait for the operator, but %d are counted", n, all.Grave+all.Others))
+	if n != all.Severe+all.Others {
+		report(fmt.Sprintf("%d cases wait for the operator, but %d are counted", n, all.Severe+all.Others))
 	}
 }

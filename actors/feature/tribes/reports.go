@@ -25,14 +25,14 @@ const (
 var (
 	maxReports = policy.NewInt("max_reports_per_day", 50, policy.Setting[int]{Unit: "reports", Min: 1, Max: 200,
 		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
-	reportTTL = policy.NewDuration("report_life", 30*day, policy.Setting[time.Duration]{Min: day, Max: 180 * day,
+	reportTTL = policy.NewDuration("report_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 180 * day,
 		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
 			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
 )
 
 var (
 	sentReports  = entity.TableBy[pb.SentReportKey]()
-	reportQuotas = entity.OneRow[pb.ReportRation]()
+	reportQuotas = entity.OneRow[pb.ReportQuota]()
 	notices      = entity.TableBy[pb.RemovalNoticeKey]()
 )
 
@@ -196,7 +196,7 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedRespo
 			return &pb.QuoteReportedResponse{Content: sent.Content}, nil
 		}
 	}
-	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetUnder() != req.TribeId {
+	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetParentId() != req.TribeId {
 		return nil, conversation.ErrNotFound()
 	}
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
@@ -327,7 +327,7 @@ func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalRespo
 func maySeeReason(tx *entity.Tx) bool {
 	by := tx.Caller()
 	if user.IsMinor(tx) && !by.IsTenant() {
-		return user.May(tx, user.Requester{Caller: by}, pb.Act_SEND_MESSAGE).Allowed
+		return user.May(tx, user.Requester{Caller: by}, pb.PrivacyAction_SEND_MESSAGE).Allowed
 	}
 	return !user.HasBlocked(tx, by)
 }

@@ -203,7 +203,7 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 		conversation.AuditSetting(tx, text[0], text[1], text[2])
 	}
 	if !proto.Equal(was.Cover, t.Cover) { // Without its ref, which would outlive an erased owner.
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, Name: "cover"})
+		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: "cover"})
 	}
 	if info.Name != old.Name || info.JoinRule != old.JoinRule || !proto.Equal(info.Permissions, old.Permissions) {
 		tx.Emit(&pb.GroupChanged{Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(), JoinRule: info.JoinRule})
@@ -289,14 +289,14 @@ func requireAdult(tx *entity.Tx) error {
 	if tx.Caller().IsTenant() {
 		return nil
 	}
-	me, err := entity.Ask[*pb.PersonStandingResponse](tx, &pb.PersonStandingRequest{UserId: tx.Caller().User})
+	me, err := entity.Ask[*pb.PersonStatusResponse](tx, &pb.PersonStatusRequest{UserId: tx.Caller().User})
 	if me.GetMinor() {
 		return entity.Errorf(entity.Denied, "only adults can show a tribe to strangers, or give it a home area")
 	}
 	return err
 }
 
-// setCover counts the cover as a use of its file, to which file_life does not apply.
+// setCover counts the cover as a use of its file, to which file_ttl does not apply.
 func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	if ref == t.Cover.GetMedia().GetRef() {
 		return nil
@@ -358,12 +358,12 @@ func validateAndClaimName(tx *entity.Tx) error {
 	return takeName(tx, info)
 }
 
-func mayFetchFile(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
+func mayFetchFile(v *entity.View, req *pb.MayFetchTribeFileRequest) (*pb.MayFetchTribeFileResponse, error) {
 	_, _, err := require(v)
 	if cover := conversation.CoverFor(v); cover != nil && cover.Media.Ref == req.Ref {
-		return &pb.TribeShowsFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
+		return &pb.MayFetchTribeFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
 	}
-	return &pb.TribeShowsFileResponse{Yes: inCase(v, req.Ref)}, nil
+	return &pb.MayFetchTribeFileResponse{Yes: inCase(v, req.Ref)}, nil
 }
 
 func isTribe(v entity.Viewer) bool { return conversation.Of(v).GetType() == pb.Conversation_TRIBE }

@@ -32,9 +32,9 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 		conversation.HasPendingRequest(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
 	}
-	var blocked *pb.ShunnedResponse
+	var blocked *pb.BlockedUsersResponse
 	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // There, whoever has blocked cannot type.
-		if blocked, err = entity.Ask[*pb.ShunnedResponse](tx, &pb.ShunnedRequest{}); err != nil {
+		if blocked, err = entity.Ask[*pb.BlockedUsersResponse](tx, &pb.BlockedUsersRequest{}); err != nil {
 			return nil, err
 		}
 	}
@@ -43,8 +43,8 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 }
 
 // blockedUsers runs on the person who types.
-func blockedUsers(v *entity.View, _ *pb.ShunnedRequest) (*pb.ShunnedResponse, error) {
-	resp := &pb.ShunnedResponse{}
+func blockedUsers(v *entity.View, _ *pb.BlockedUsersRequest) (*pb.BlockedUsersResponse, error) {
+	resp := &pb.BlockedUsersResponse{}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Users = append(resp.Users, key.User)
 	}

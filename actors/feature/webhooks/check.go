@@ -28,7 +28,7 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 }
 
 // checkSaid checks what is said in a room. The question is not stored, and not repeated.
-func checkSaid(tx *entity.Tx, said *pb.RoomSaid) error {
+func checkSaid(tx *entity.Tx, said *pb.RoomMessage) error {
 	if !CheckEnabled.Of(tx) {
 		return nil
 	}

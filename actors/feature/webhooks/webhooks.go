@@ -71,10 +71,10 @@ func quotable(v entity.Viewer, seq uint64) bool {
 // settingOf says what this conversation is, and for whom its message at seq is now.
 func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	info := conversation.Of(v)
-	s := &pb.WebhookSetting{Type: info.GetType(), Under: info.GetUnder(), Post: info.GetPost()}
+	s := &pb.WebhookSetting{Type: info.GetType(), ParentId: info.GetParentId(), Post: info.GetPost()}
 	switch {
 	case conversation.IsThread(v):
-		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.Under, Seq: s.Post})
+		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId, Seq: s.Post})
 		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // The post is gone.
 	case conversation.HasPosts(v) && conversation.MessageExists(v, seq):
 		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
@@ -96,7 +96,7 @@ func isPublic(v entity.Viewer, seq uint64) bool {
 		sent, _ := e.Body.(*pb.MessageSent)
 		return sent.GetSystem()
 	}
-	said, _ := entity.Ask[*pb.PostShownResponse](v, &pb.PostShownRequest{Author: e.By, Kind: pb.Readers_PUBLIC})
+	said, _ := entity.Ask[*pb.MayReadPostResponse](v, &pb.MayReadPostRequest{Author: e.By, Kind: pb.Readers_PUBLIC})
 	return said.GetYes()
 }
 

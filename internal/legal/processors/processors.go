@@ -25,7 +25,7 @@ import (
 // Path is that of the page with the register.
 const Path = "/processors"
 
-// The ids of the parties that Translations.Offer names.
+// The ids of the parties that Translations.Capabilities names.
 const TranslatorID, TranscriberID = "translator", "transcriber"
 
 // A Field is a kind of data.

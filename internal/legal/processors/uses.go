@@ -89,7 +89,7 @@ var anyAssistant = declare("Assistant", "Writes the answers when you ask it, aft
 	key{"TAGS", Field{"tags", "Your interests, if you let it"}},
 	key{"AREA", Field{"area", "Your area, if you let it"}},
 	key{"RECOMMENDATIONS", Field{"recommendations", "What is recommended to you, if you let it"}},
-	key{"MINORITY", strict},
+	key{"IS_MINOR", strict},
 	key{"api", Field{"api", "What programs send with your token, and what it looks up for them: messages, chats, events and people"}})
 
 // Assistant returns the use of an assistant that people can let read these things.

@@ -35,10 +35,10 @@ var (
 
 // refusals has the errors for the refusals of Assistants.Admit and of the reviewer.
 var refusals = map[pb.Generated_Ending]*httpapi.AIError{
-	pb.Generated_NOT_AGREED: {Status: http.StatusForbidden, Code: "consent_required",
+	pb.Generated_NO_CONSENT: {Status: http.StatusForbidden, Code: "consent_required",
 		Message: `agree to the purpose "assistants" first: in the app, or with Consents.Give`},
 	pb.Generated_REFUSED: {Status: http.StatusForbidden, Code: entity.Denied.String(), Message: "this account cannot ask assistants now"},
-	pb.Generated_NONE_LEFT: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true,
+	pb.Generated_QUOTA_EXCEEDED: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true,
 		Message: "you have used up your questions for now; they come back one by one, and Assistants.List says how many there are"},
 	pb.Generated_BUSY: {Status: http.StatusTooManyRequests, Code: entity.Exhausted.String(), RetryAfter: time.Second,
 		Message: "too many of your questions are open; wait for some answers"},

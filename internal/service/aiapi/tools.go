@@ -197,7 +197,7 @@ func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, e
 
 // read returns some messages of a window, or its latest. No text or name gets into a line in any other way.
 func (r *toolRunner) read(w grantedRange, seqs []uint64) (*pb.ReadPassagesResponse, error) {
-	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Most: maxRead}
+	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Max: maxRead}
 	if len(seqs) == 0 {
 		req.Since, req.Before, req.Seqs = w.since, w.before, w.seqs
 	}
@@ -229,7 +229,7 @@ func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
 		if len(words) == 0 || w.seqs != nil {
 			read, err = r.read(w, nil)
 		} else if found, err = r.search(w, args.Words); err == nil {
-			read, err = r.Read(&pb.ReadPassagesRequest{ConversationId: w.conversation, Since: w.since, Before: w.before, Comments: true, Bytes: maxSearchedBytes, Most: maxRead})
+			read, err = r.Read(&pb.ReadPassagesRequest{ConversationId: w.conversation, Since: w.since, Before: w.before, Comments: true, Bytes: maxSearchedBytes, Max: maxRead})
 		}
 		if err != nil {
 			return nil, err
@@ -242,9 +242,9 @@ func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
 
 // search returns the messages of a range that have some words. The search only says where to read.
 func (r *toolRunner) search(w grantedRange, words string) ([]resultItem, error) {
-	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
+	sought := &pb.SearchFilter{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
 	return r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
-		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: pageFound, Cursor: cursor})
+		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Filter: sought, Limit: pageFound, Cursor: cursor})
 		for _, f := range page.GetFound() {
 			seqs = append(seqs, f.Seq)
 		}
@@ -292,7 +292,7 @@ func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 		if l.At, listed[w.dialog] = assistants.FormatTime(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
 			return []resultItem{l}, nil
 		}
-		summary, err := assistants.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
+		summary, err := assistants.Call[*pb.DialogSummaryResponse](r.As, &pb.DialogSummaryRequest{ConversationId: w.conversation, Count: true})
 		l.Unread = summary.GetUnread()
 		return []resultItem{l}, err
 	})

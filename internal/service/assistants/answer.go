@@ -40,9 +40,9 @@ type answer struct {
 	in        entity.Ref
 	question  uint64
 
-	begun    *pb.BeginAnswerResponse // of the current attempt
-	asked    *pb.TalkResponse        // as it was last read
-	ofOthers bool                    // the answer may repeat what other people have written
+	begun    *pb.BeginAnswerResponse      // of the current attempt
+	asked    *pb.AssistantHistoryResponse // as it was last read
+	ofOthers bool                         // the answer may repeat what other people have written
 
 	passed    string                // the question, with what was forwarded, as the reviewer has passed it
 	passedOwn map[string]bool       // the same for the asker's own messages; nil: they were not reviewed yet
@@ -173,12 +173,12 @@ func (a *answer) readAll() (*prompt, error) {
 }
 
 func (a *answer) readHistory() (err error) {
-	a.asked, err = Call[*pb.TalkResponse](a.As, &pb.TalkRequest{ConversationId: a.in.ID, Question: a.question})
+	a.asked, err = Call[*pb.AssistantHistoryResponse](a.As, &pb.AssistantHistoryRequest{ConversationId: a.in.ID, Question: a.question})
 	return err
 }
 
 // questionText returns the question with the texts that were forwarded for it.
-func questionText(history *pb.TalkResponse) string {
+func questionText(history *pb.AssistantHistoryResponse) string {
 	return strings.Join(append(slices.Clone(history.Forwarded), history.Question), "\n")
 }
 
@@ -321,7 +321,7 @@ func (a *answer) complete() {
 		}
 	}
 	var texts *pb.UseTexts
-	if a.asked != nil && !a.asked.Fleeting {
+	if a.asked != nil && !a.asked.Ephemeral {
 		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.ofOthers && a.Outcome.Ending <= pb.Generated_FAILED {
 			texts.Answer = entity.Truncate(a.text.String(), pieceBytes)
 		}

@@ -97,7 +97,7 @@ func (pl *Pipeline) Acquire(ctx context.Context) (leave func(), err error) {
 func (pl *Pipeline) Rules() (rules []string) {
 	if pl.Strict {
 		rules = append(rules, rulesForMinors)
-		pl.RecordDataKind(pb.AnswerReceipt_MINORITY)
+		pl.RecordDataKind(pb.AnswerReceipt_IS_MINOR)
 	}
 	if pl.Care {
 		rules = append(rules, rulesOfCare)
@@ -114,7 +114,7 @@ func (pl *Pipeline) RecordDataKind(field pb.AnswerReceipt_Field) {
 
 // CheckConsent returns ErrWithdrawn once the consent or a grant of the question was taken back.
 func (pl *Pipeline) CheckConsent() error {
-	still, err := Call[*pb.StillAskedResponse](pl.As, &pb.StillAskedRequest{Use: pl.use})
+	still, err := Call[*pb.IsQuestionOpenResponse](pl.As, &pb.IsQuestionOpenRequest{Use: pl.use})
 	if err == nil && !still.Yes {
 		return ErrWithdrawn
 	}
@@ -179,7 +179,7 @@ func (pl *Pipeline) Complete(texts *pb.UseTexts) {
 	if pl.use == 0 {
 		return
 	}
-	if _, err := pl.As(&pb.SettleQuestionRequest{Use: pl.use, Outcome: &pl.Outcome, Texts: texts}); err != nil && !isRefusal(err) {
+	if _, err := pl.As(&pb.RecordOutcomeRequest{Use: pl.use, Outcome: &pl.Outcome, Texts: texts}); err != nil && !isRefusal(err) {
 		pl.w.deps.Log.Warn("the record of a question stays without its end", "error", err)
 	}
 }

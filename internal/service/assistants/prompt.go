@@ -27,16 +27,16 @@ const maxSources = 500
 // A prompt is one reading of all that a model is shown for a question in a conversation. It fills the receipt of the pipeline.
 type prompt struct {
 	*answer
-	history *pb.TalkResponse
+	history *pb.AssistantHistoryResponse
 
 	data        bytes.Buffer // lines of JSON
-	turns       []*pb.TalkTurn
+	turns       []*pb.HistoryTurn
 	own         []string // the asker's own messages among the sources
 	recommended []recommendedSource
 }
 
 // buildPrompt reads what the grants allow, in the asker's name. What they may not read any more is left out.
-func (a *answer) buildPrompt(history *pb.TalkResponse) (*prompt, error) {
+func (a *answer) buildPrompt(history *pb.AssistantHistoryResponse) (*prompt, error) {
 	a.clearReceipt()
 	p := &prompt{answer: a, history: history}
 	var reads []*pb.ReadPassagesRequest
@@ -57,7 +57,7 @@ func (a *answer) buildPrompt(history *pb.TalkResponse) (*prompt, error) {
 	room := p.Assistant.Context()
 	for i, req := range reads {
 		share := func(left int) uint32 { return uint32(max(1, left/(len(reads)-i))) } // What one does not need is left for the next.
-		req.ForAll, req.Bytes, req.Most = a.begun.InGroup, share(room), share(maxSources-len(p.Receipt.Sources))
+		req.ForAll, req.Bytes, req.Max = a.begun.InGroup, share(room), share(maxSources-len(p.Receipt.Sources))
 		switch read, err := p.Read(req); {
 		case err == nil:
 			room -= p.quote(req.ConversationId, read)

@@ -31,18 +31,18 @@ type Quote struct {
 type occurrence struct {
 	Starts    string `json:"starts"`
 	Ends      string `json:"ends"`
-	CalledOff bool   `json:"called_off,omitempty"`
+	CalledOff bool   `json:"cancelled,omitempty"`
 }
 
 // QuoteOf returns the line for a passage that was read in a conversation with a name.
 func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: FormatTime(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
 	if q.IsComment = p.Thread != 0; q.IsComment {
-		q.Where = &pb.AnswerSource{ConversationId: p.Thread, Seq: p.Seq, Under: in, Post: p.Post}
+		q.Where = &pb.AnswerSource{ConversationId: p.Thread, Seq: p.Seq, ParentId: in, Post: p.Post}
 	}
 	for _, d := range p.Dates {
 		zone := cmp.Or(entity.Zone(p.Zone), time.UTC)
-		q.Dates = append(q.Dates, occurrence{formatTimeIn(d.StartsAt, zone), formatTimeIn(d.EndsAt, zone), d.CalledOff})
+		q.Dates = append(q.Dates, occurrence{formatTimeIn(d.StartsAt, zone), formatTimeIn(d.EndsAt, zone), d.Cancelled})
 	}
 	return q
 }
@@ -112,13 +112,13 @@ func (pl *Pipeline) unlessForbidden(name string) string {
 
 func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
 	rest, bytes := req.CloneVT(), bytesOf(posts.Passages)
-	rest.Comments, rest.Bytes, rest.Most = true, max(1, req.Bytes/2, req.Bytes-bytes), max(1, req.Most/2, req.Most-uint32(len(posts.Passages)))
+	rest.Comments, rest.Bytes, rest.Max = true, max(1, req.Bytes/2, req.Bytes-bytes), max(1, req.Max/2, req.Max-uint32(len(posts.Passages)))
 	comments, err := Call[*pb.ReadPassagesResponse](pl.As, rest)
 	if err != nil {
 		return err
 	}
 	bytes += bytesOf(comments.Passages)
-	for len(posts.Passages) > 0 && (bytes > req.Bytes || len(posts.Passages)+len(comments.Passages) > int(req.Most)) {
+	for len(posts.Passages) > 0 && (bytes > req.Bytes || len(posts.Passages)+len(comments.Passages) > int(req.Max)) {
 		bytes -= bytesOf(posts.Passages[:1])
 		posts.Passages, posts.Partial = posts.Passages[1:], true
 	}
@@ -142,7 +142,7 @@ func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 // SourceNumber gives a quote the number that it has in the receipt, or that Cite would give it.
 func (pl *Pipeline) SourceNumber(q *Quote) {
 	if q.Where != nil {
-		q.Source, q.CommentOn = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1), pl.sourceOf(q.Where.Under, q.Where.Post)
+		q.Source, q.CommentOn = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1), pl.sourceOf(q.Where.ParentId, q.Where.Post)
 	}
 }
 

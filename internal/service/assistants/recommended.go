@@ -16,10 +16,10 @@ type recommendedTribe struct {
 }
 
 // reasons name neither the interest nor the tribe of the asker that has led to a recommendation: the grant is not for those.
-var reasons = map[pb.Recommended_Reason]string{
-	pb.Recommended_SHARED_TAG: "it is like a tribe of the asker",
-	pb.Recommended_INTEREST:   "it matches an interest of the asker",
-	pb.Recommended_NEAR_TRIBE: "it is near a tribe of the asker",
+var reasons = map[pb.Recommendation_Reason]string{
+	pb.Recommendation_SHARED_TAG: "it is like a tribe of the asker",
+	pb.Recommendation_INTEREST:   "it matches an interest of the asker",
+	pb.Recommendation_NEAR_TRIBE: "it is near a tribe of the asker",
 }
 
 // recommend adds the tribes that are recommended to the asker, and notes the posts and meetups. People have written these, so
@@ -30,12 +30,12 @@ func (p *prompt) recommend() (err error) {
 	}
 	for _, r := range p.picks.GetRecommended() {
 		switch it := r.What; it.GetKind() {
-		case pb.Discovered_TRIBE:
+		case pb.DiscoveryItem_TRIBE:
 			if p.forbids(it.Name) || p.forbids(it.Description) || slices.ContainsFunc(it.Tags, p.forbids) {
 				continue
 			}
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, recommendedTribe{it.Name, it.Description, it.Tags, it.Members, reasons[r.Reason]})
-		case pb.Discovered_POST, pb.Discovered_MEETUP:
+		case pb.DiscoveryItem_POST, pb.DiscoveryItem_MEETUP:
 			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
 			if it.Meetup != nil {
 				post.Starts = FormatTime(it.Meetup.StartsAt)

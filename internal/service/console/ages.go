@@ -36,7 +36,7 @@ func (t tenant) age(id string) (*age, error) {
 		return nil, err
 	}
 	said := reply.(*pb.AgeReportsResponse)
-	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Doubted, FrozenUntil: timeFromMillis(said.FrozenUntil), Reports: []ageReport{}}
+	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Pending, FrozenUntil: timeFromMillis(said.FrozenUntil), Reports: []ageReport{}}
 	for _, r := range said.Reports {
 		a.Reports = append(a.Reports, ageReport{r.UserId, timeFromMillis(r.At), r.Reason, r.Close})
 	}
@@ -63,11 +63,11 @@ func (c *Console) reportedUsers(operator string, req listRequest) (page[reported
 	if err != nil {
 		return p, err
 	}
-	reply, err := t.call("", &pb.ListDoubtedRequest{Cursor: entity.Cursor(req.After), Limit: pageSize})
+	reply, err := t.call("", &pb.ListAgeReportedRequest{Cursor: entity.Cursor(req.After), Limit: pageSize})
 	if err != nil {
 		return p, err
 	}
-	list := reply.(*pb.ListDoubtedResponse)
+	list := reply.(*pb.ListAgeReportedResponse)
 	for _, d := range list.People {
 		p.Items = append(p.Items, reportedUser{d.UserId, timeFromMillis(d.Since), d.Reports, d.Frozen})
 		if list.Cursor != "" {
@@ -83,10 +83,10 @@ func (t tenant) ageNotices() []monitor.Notice {
 		return nil
 	}
 	n := monitor.Notice{What: "Somebody in " + t.name + " may be too young", Why: "People have reported them. Check their age.", Page: "ages", Tenant: t.name}
-	switch reply, err := t.call("", &pb.ListDoubtedRequest{Limit: 1}); {
+	switch reply, err := t.call("", &pb.ListAgeReportedRequest{Limit: 1}); {
 	case err != nil:
 		n.What, n.Why = "The reports about ages in "+t.name+" cannot be read", err.Error()
-	case len(reply.(*pb.ListDoubtedResponse).People) == 0:
+	case len(reply.(*pb.ListAgeReportedResponse).People) == 0:
 		return nil
 	}
 	return []monitor.Notice{n}

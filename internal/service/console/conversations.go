@@ -68,7 +68,7 @@ func (c *Console) conversation(operator string, req conversationRequest) (found 
 
 func members(v *entity.View, after uint64) *page[member] {
 	p := &page[member]{Items: []member{}}
-	for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.PresentKey{User: after}) {
+	for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: after}) {
 		if len(p.Items) == pageSize {
 			p.Next = after
 			break

@@ -61,7 +61,7 @@ func (c *Console) reports(operator string, req reportsRequest) (pendingCases, er
 	list := reply.(*pb.WaitingReportsResponse)
 	p.Next = list.Cursor
 	for _, one := range list.Cases {
-		p.Items = append(p.Items, pendingCase{one.ConversationId, one.CaseId, strings.ToLower(one.Kind.String()), one.Grave, timeFromMillis(one.At), t.place(one.ConversationId)})
+		p.Items = append(p.Items, pendingCase{one.ConversationId, one.CaseId, strings.ToLower(one.Kind.String()), one.Severe, timeFromMillis(one.At), t.place(one.ConversationId)})
 	}
 	return p, nil
 }
@@ -81,10 +81,10 @@ func (t tenant) reportNotices() []monitor.Notice {
 		return []monitor.Notice{n}
 	}
 	all := reply.(*pb.WaitingReportsResponse).All
-	if all.GetGrave()+all.GetOthers() == 0 {
+	if all.GetSevere()+all.GetOthers() == 0 {
 		return nil
 	}
-	n.Why = fmt.Sprintf("About danger to a child or something illegal: %d. Others: %d.", all.Grave, all.Others)
+	n.Why = fmt.Sprintf("About danger to a child or something illegal: %d. Others: %d.", all.Severe, all.Others)
 	return []monitor.Notice{n}
 }
 

@@ -87,7 +87,7 @@ func retentionText(d *pb.Table, pol *policy.Policy) string {
 	switch {
 	case d.Keep == "" && d.At != "":
 		return "Until its own end, if it has one"
-	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
+	case d.Keep == "" && d.Retention == pb.Table_WITH_ENTITY && d.Export == "":
 		return "No time limit"
 	}
 	return strings.Replace(legal.RetentionOf(d, pol), "your", "the", 1)

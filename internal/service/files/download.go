@@ -31,7 +31,7 @@ const (
 
 // A File is one that somebody may fetch.
 type File struct {
-	Kind  pb.FileFacts_Kind
+	Kind  pb.FileMetadata_Kind
 	Mime  string
 	Name  string // may be empty
 	Bytes int64
@@ -53,7 +53,7 @@ func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File
 	if err != nil {
 		return nil, err
 	}
-	facts := found.Facts
+	facts := found.Metadata
 	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), found.Object
 	switch {
 	case size == Small && facts.SmallBytes > 0:

@@ -41,7 +41,7 @@ func (u *upload) finish() error {
 	if err := u.recordStoreResult(u.Store.Put(u.group.Context(), u.name, object)); err != nil {
 		return err
 	}
-	switch _, err := call[*pb.FinishFileResponse](u.Service, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {
+	switch _, err := call[*pb.FinishFileResponse](u.Service, u.who, &pb.FinishFileRequest{Ref: u.ref, Metadata: facts, Hash: sum}); {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
 		return u.refuse(overLimit, err)
 	case err != nil:
@@ -54,8 +54,8 @@ func (u *upload) finish() error {
 }
 
 // clean finds out what an upload is and removes its metadata. It returns the path of the result.
-func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
-	facts = &pb.FileFacts{Mime: "application/octet-stream", Bytes: u.row.Length}
+func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
+	facts = &pb.FileMetadata{Mime: "application/octet-stream", Bytes: u.row.Length}
 	if u.row.Original {
 		return facts, u.file.Name(), nil
 	}
@@ -92,7 +92,7 @@ var (
 	errInvalidVideo = entity.Errorf(entity.Invalid, "this is not a whole sound or film in a format that browsers play; send it as a document")
 )
 
-func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string, err error) {
+func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path string, err error) {
 	end, err := u.owner.acquireCleaner(u.group.Context())
 	if err != nil {
 		return "", err
@@ -103,19 +103,19 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 	}
 	switch kind {
 	case media.Image:
-		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleanSuffix
+		facts.Kind, path = pb.FileMetadata_IMAGE, u.file.Name()+cleanSuffix
 		return path, u.cleanImage(path, facts)
 	case media.Sound:
-		facts.Kind = pb.FileFacts_SOUND
+		facts.Kind = pb.FileMetadata_AUDIO
 	default:
-		facts.Kind = pb.FileFacts_FILM
+		facts.Kind = pb.FileMetadata_VIDEO
 	}
 	worked, err := u.cleaner.Video(u.group.Context(), u.file)
 	u.transfers.chargeDelay(u.who, worked)
 	return u.file.Name(), err
 }
 
-func (u *upload) cleanImage(path string, facts *pb.FileFacts) error {
+func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
 	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
 		return err
 	}
@@ -146,7 +146,7 @@ func (u *upload) refuse(p problem, why error) error {
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // measure returns the hash of an object, and adds the checksums of its parts to the facts.
-func measure(path string, facts *pb.FileFacts) ([]byte, error) {
+func measure(path string, facts *pb.FileMetadata) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -124,7 +124,7 @@ func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 	defer u.file.Close()
 	u.transfers.chargeDelay(u.who, 5900*time.Millisecond)
 	for range 100 {
-		if _, err := u.cleanInTurn(media.Video, &pb.FileFacts{}); errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanInTurn(media.Video, &pb.FileMetadata{}); errors.Is(err, media.ErrBusy) {
 			return
 		}
 	}

@@ -56,7 +56,7 @@ func (s *Service) scan(e entity.JournalEntry) error {
 		Tenant: sc.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: s.link(owner, f.Ref),
 	}})
 	<-sc.slots
-	judged := &pb.JudgeFileRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
+	judged := &pb.RecordScanRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
 	switch wasDown := sc.down.Swap(err != nil); {
 	case s.group.Context().Err() != nil:
 		return errStopping
@@ -67,7 +67,7 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	case judged.Refused:
 		s.metrics.count(scanRefused)
 	}
-	_, err = await[*pb.JudgeFileResponse](s, s.callFor(e, "Files.Judge", judged))
+	_, err = await[*pb.RecordScanResponse](s, s.callFor(e, "Files.RecordScan", judged))
 	return err
 }
 

@@ -18,7 +18,7 @@ const SitemapPath = "/sitemap.xml"
 const sitemapPages = 5
 
 func (req *Request) tribes(cursor string) (*pb.DiscoverResponse, *entity.Error) {
-	return query[*pb.DiscoverResponse](req, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{Cursor: cursor}})
+	return query[*pb.DiscoverResponse](req, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{Cursor: cursor}})
 }
 
 func tribePath(id uint64) string { return Prefix + strconv.FormatUint(id, 10) }

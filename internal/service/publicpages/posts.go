@@ -70,7 +70,7 @@ func (req *Request) name(userID string) string {
 	if known || userID == "" {
 		return name
 	}
-	if may, _ := query[*pb.MayNameResponse](req, &pb.MayNameRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
+	if may, _ := query[*pb.MayAttributeResponse](req, &pb.MayAttributeRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
 		card, _ := query[*pb.CardResponse](req, &pb.CardRequest{UserId: userID})
 		name = strings.TrimSpace(card.GetPerson().GetFirstName() + " " + card.GetPerson().GetLastName())
 	}

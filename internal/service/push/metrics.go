@@ -43,16 +43,16 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "kith_push_waiting", Help: "Devices whose notification is being sent or waits for room at its provider.",
 		}),
 		slowed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_slowed_total", Help: "Notifications that wait because their device has had max_unanswered_pushes without connecting.",
+			Name: "kith_push_throttled_total", Help: "Notifications that wait because their device has had max_unanswered_pushes without connecting.",
 		}),
 		givenUp: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_given_up_total", Help: "Notifications that were dropped unsent: after a day, or because their device was owed 50 later ones.",
+			Name: "kith_push_dropped_total", Help: "Notifications that were dropped unsent: after a day, or because their device was owed 50 later ones.",
 		}),
 		unread: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_unread_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
+			Name: "kith_push_read_errors_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
 		}),
 		summaries: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_glances_total", Help: "Conversations whose unread messages were counted for a badge.",
+			Name: "kith_push_summaries_total", Help: "Conversations whose unread messages were counted for a badge.",
 		}),
 	}
 	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.summaries), r.Register(m.givenUp))

@@ -42,7 +42,7 @@ func (p *payload) shows() bool { return p.Notification.Type == show }
 
 // ttl is how long its provider is to keep it.
 func (p *payload) ttl() time.Duration {
-	return cmp.Or(time.Duration(p.LifeSeconds)*time.Second, timeToLive)
+	return cmp.Or(time.Duration(p.TtlSeconds)*time.Second, timeToLive)
 }
 
 // sendResult is the outcome of a delivery attempt.

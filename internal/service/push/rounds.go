@@ -152,8 +152,8 @@ func transient(err error) bool {
 	return ok && refusal.Code == entity.Overloaded || errors.Is(err, context.Canceled)
 }
 
-func newsOf(events []event) *pb.PushNews {
-	news := &pb.PushNews{}
+func newsOf(events []event) *pb.PushLogRange {
+	news := &pb.PushLogRange{}
 	for _, e := range events {
 		switch {
 		case !e.sent:
@@ -168,7 +168,7 @@ func newsOf(events []event) *pb.PushNews {
 }
 
 // tellMembers lets each member whom news may concern note what their devices are owed.
-func (w *Worker) tellMembers(q *eventQueue, news *pb.PushNews) error {
+func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 	for of := q.ref; ; {
 		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: q.cursor}))
 		if err != nil {
@@ -184,13 +184,13 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushNews) error {
 }
 
 // tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
-func (w *Worker) tellPage(of entity.Ref, news *pb.PushNews, users []string) (failure error) {
+func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) (failure error) {
 	results := make([]invoke.Future, len(users))
 	for i, user := range users {
-		results[i] = w.start(of.Tenant, user, &pb.OwePushRequest{ConversationId: of.ID, News: news})
+		results[i] = w.start(of.Tenant, user, &pb.EnqueuePushRequest{ConversationId: of.ID, News: news})
 	}
 	for i, user := range users {
-		switch owed, err := await[*pb.OwePushResponse](w, results[i]); {
+		switch owed, err := await[*pb.EnqueuePushResponse](w, results[i]); {
 		case transient(err):
 			failure = err
 		case err != nil:

@@ -65,7 +65,7 @@ func (w *Worker) run(s *sender) {
 			w.metrics.count(s.tenant, s.pool.key.provider, overloaded)
 			return
 		}
-		var report *pb.SettlePushRequest
+		var report *pb.RecordPushResultRequest
 		if w.group.Try(func() error { report = w.attempt(s); return nil }) != nil {
 			w.metrics.unread.Inc()
 		}
@@ -73,7 +73,7 @@ func (w *Worker) run(s *sender) {
 		if report == nil {
 			return
 		}
-		if settled, err := await[*pb.SettlePushResponse](w, w.start(s.deviceKey.tenant, s.user, report)); err != nil || !settled.More {
+		if settled, err := await[*pb.RecordPushResultResponse](w, w.start(s.deviceKey.tenant, s.user, report)); err != nil || !settled.More {
 			return
 		}
 	}
@@ -91,7 +91,7 @@ func (w *Worker) removeSender(s *sender) {
 }
 
 // attempt has the next notification composed, and sends it. It returns what the receiver has to record, or nil.
-func (w *Worker) attempt(s *sender) *pb.SettlePushRequest {
+func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device}))
 	if err != nil {
 		w.metrics.unread.Inc()
@@ -104,7 +104,7 @@ func (w *Worker) attempt(s *sender) *pb.SettlePushRequest {
 		w.dispatch(s.deviceKey.tenant, s.user, []*pb.PushTarget{to})
 		return nil
 	}
-	report := &pb.SettlePushRequest{DeviceId: s.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}
+	report := &pb.RecordPushResultRequest{DeviceId: s.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}
 	if composed.Notification == nil {
 		return report
 	}
@@ -118,15 +118,15 @@ func (w *Worker) attempt(s *sender) *pb.SettlePushRequest {
 	case a.outcome == interrupted:
 		return nil
 	case a.dead:
-		report.Outcome = pb.SettlePushRequest_DEAD
+		report.Outcome = pb.RecordPushResultRequest_DEAD
 	case a.retry:
-		report.Outcome, report.RetryAfterSeconds = pb.SettlePushRequest_FAILED, a.afterSeconds
+		report.Outcome, report.RetryAfterSeconds = pb.RecordPushResultRequest_FAILED, a.afterSeconds
 	case a.outcome == refused:
-		report.Outcome = pb.SettlePushRequest_REFUSED
+		report.Outcome = pb.RecordPushResultRequest_REFUSED
 	case a.outcome == accepted && composed.Notification.Type == show:
-		report.Outcome, report.Seq = pb.SettlePushRequest_SHOWN, composed.Notification.Seq
+		report.Outcome, report.Seq = pb.RecordPushResultRequest_SHOWN, composed.Notification.Seq
 	case a.outcome == accepted:
-		report.Outcome = pb.SettlePushRequest_TAKEN_BACK
+		report.Outcome = pb.RecordPushResultRequest_RETRACTED
 	}
 	return report
 }

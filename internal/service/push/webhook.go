@@ -45,6 +45,6 @@ func (w *webhook) send(ctx context.Context, p *payload) sendResult {
 // deliveryID is the same in each attempt at the same notification.
 func deliveryID(p *payload) string {
 	const idBytes = 16
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.target.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.OwedAt))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.target.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.PendingSince))
 	return fmt.Sprintf("push_%x", sum[:idBytes])
 }

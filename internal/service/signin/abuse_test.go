@@ -123,7 +123,7 @@ func TestAbuse_NoAccountEnumeration(t *testing.T) {
 	ask := func(eve *app, to string) (found []any) {
 		fx.calls = nil
 		sent := eve.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
-		found = append(found, len(sent.Challenge), sent.AgainIn, eve.refused(with(&pb.Proof{Challenge: sent.Challenge}), entity.Denied))
+		found = append(found, len(sent.Challenge), sent.RetryIn, eve.refused(with(&pb.Proof{Challenge: sent.Challenge}), entity.Denied))
 		for range 10 {
 			found = append(found, eve.refused(with(&pb.Proof{Name: to, Answer: "guess"}), entity.Denied))
 		}
@@ -274,7 +274,7 @@ func TestAbuse_LongCodesAreLimited(t *testing.T) {
 }
 
 func TestAbuse_LockoutEndsWithinHour(t *testing.T) {
-	fx := newFixture(t, "code_pause", time.Duration(0))
+	fx := newFixture(t, "code_resend_delay", time.Duration(0))
 	for i := range 11 {
 		fx.stranger(i).signIn(annMail)
 	}
@@ -286,10 +286,10 @@ func TestAbuse_LockoutEndsWithinHour(t *testing.T) {
 }
 
 func TestAbuse_KnownDevicesLeaveCapacity(t *testing.T) {
-	fx := newFixture(t, "code_pause", time.Duration(0))
+	fx := newFixture(t, "code_resend_delay", time.Duration(0))
 	begin := func(device int, known bool) error {
 		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}
-		_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Way: pb.Credential_MAIL, Known: known})
+		_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Method: pb.Credential_MAIL, Known: known})
 		return err
 	}
 	for i := range 500 {

@@ -22,7 +22,7 @@ const (
 
 // settled returns a device whose account is older than any way back.
 func settled(t *testing.T, to string) (*fixture, *app) {
-	fx := newFixture(t, "codes_per_day", 50, "code_pause", time.Duration(0))
+	fx := newFixture(t, "codes_per_day", 50, "code_resend_delay", time.Duration(0))
 	ann := fx.app().signIn(to)
 	fx.advance(8 * day)
 	return fx, ann
@@ -40,14 +40,14 @@ func (a *app) adds(to string) *app {
 	return a
 }
 
-func (a *app) removes(way pb.Credential_Way) {
+func (a *app) removes(way pb.Credential_Method) {
 	a.t.Helper()
 	all := a.list().Credentials
-	a.do(&pb.RemoveCredentialRequest{Id: all[slices.IndexFunc(all, func(c *pb.CredentialItem) bool { return c.Way == way })].Id})
+	a.do(&pb.RemoveCredentialRequest{Id: all[slices.IndexFunc(all, func(c *pb.CredentialItem) bool { return c.Method == way })].Id})
 }
 
 func (a *app) takingBack(to string) *pb.FinishSignInRequest {
-	return &pb.FinishSignInRequest{Proof: a.code(to), TakeBack: true}
+	return &pb.FinishSignInRequest{Proof: a.code(to), Reclaim: true}
 }
 
 func (a *app) takesBack(to string) *app {
@@ -74,7 +74,7 @@ func (a *app) signsInWith(want ...string) {
 	a.t.Helper()
 	var got []string
 	for _, c := range a.list().Credentials {
-		got = append(got, fmt.Sprint(c.Way, " ", c.Label))
+		got = append(got, fmt.Sprint(c.Method, " ", c.Label))
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
 		a.t.Fatalf("the account has %q, want %q", got, want)
@@ -172,7 +172,7 @@ func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
 			if ann.finish(with(proof)).GetFormer() == nil {
 				t.Fatal("she is not offered to undo the change")
 			}
-			undo := &pb.FinishSignInRequest{Proof: proof, TakeBack: true}
+			undo := &pb.FinishSignInRequest{Proof: proof, Reclaim: true}
 			ann.finish(undo)
 			ann.finish(undo) // The reply was lost.
 			ann.inside(eve, true)
@@ -267,10 +267,10 @@ func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
 
 	ann := fx.app()
 	proof := ann.code(annMail)
-	if !ann.finish(with(proof)).GetSecondFactor().GetTakeBack() {
+	if !ann.finish(with(proof)).GetSecondFactor().GetReclaim() {
 		t.Error("she is not offered to undo it")
 	}
-	ann.finish(&pb.FinishSignInRequest{Proof: proof, TakeBack: true})
+	ann.finish(&pb.FinishSignInRequest{Proof: proof, Reclaim: true})
 	ann.inside(eve, true)
 	ann.signsInWith("MAIL a…@example.org")
 	eve.isOut()
@@ -281,7 +281,7 @@ func TestAnchor_SecondPasswordProtectsAfterWeek(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	eve := fx.stranger(1)
-	if asked := eve.finish(eve.takingBack(annMail)).GetSecondFactor(); asked == nil || asked.TakeBack {
+	if asked := eve.finish(eve.takingBack(annMail)).GetSecondFactor(); asked == nil || asked.Reclaim {
 		t.Errorf("whoever reads the mailbox gets %v, want to be asked for it", asked)
 	}
 }
@@ -301,12 +301,12 @@ func TestAnchor_CannotUndoInOtherAccount(t *testing.T) {
 	other := fx.app().signIn(annNumber).adds(newNumber)
 	ann.confirms(annMail).adds(newMail)
 	for _, to := range []string{annNumber, newNumber} {
-		ann.refused(&pb.FinishSignInRequest{Proof: ann.code(to), TakeBack: true, UserId: ann.tokens.UserId}, entity.Conflict)
+		ann.refused(&pb.FinishSignInRequest{Proof: ann.code(to), Reclaim: true, UserId: ann.tokens.UserId}, entity.Conflict)
 	}
 	if other.list().Former == nil {
 		t.Error("the change of the other account is undone")
 	}
-	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, UserId: ann.tokens.UserId})
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Reclaim: true, UserId: ann.tokens.UserId})
 	ann.signsInWith("MAIL a…@example.org")
 }
 
@@ -356,8 +356,8 @@ func TestAnchor_FormerEmailNeedsProof(t *testing.T) {
 		eve := fx.stranger(i)
 		fx.calls = nil
 		sent := eve.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
-		guess := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Challenge: sent.Challenge, Answer: "wrong"}, TakeBack: true}, entity.Denied)
-		byPassword := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Name: to, Answer: password}, TakeBack: true}, entity.Denied)
+		guess := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Challenge: sent.Challenge, Answer: "wrong"}, Reclaim: true}, entity.Denied)
+		byPassword := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Name: to, Answer: password}, Reclaim: true}, entity.Denied)
 		seen = append(seen, fmt.Sprint(proto.Size(sent), guess, byPassword, fx.calls))
 	}
 	if seen[0] != seen[1] {

@@ -50,14 +50,14 @@ func (rq *request) address(text string) (string, *pb.Credential, error) {
 	if mailAddress.MatchString(text) {
 		to := strings.ToLower(text)
 		label := fmt.Sprintf("%.1s…%.40s", to, to[strings.IndexByte(to, '@'):])
-		return to, &pb.Credential{Way: pb.Credential_MAIL, Name: rq.sealed("mail address", to), Label: label}, nil
+		return to, &pb.Credential{Method: pb.Credential_MAIL, Name: rq.sealed("mail address", to), Label: label}, nil
 	}
 	to := separators.Replace(text)
 	digits, ok := entity.ParsePhoneNumber(to)
 	if !ok {
 		return "", nil, entity.Errorf(entity.Invalid, "enter a mail address, or a phone number that begins with + and the country")
 	}
-	return to, &pb.Credential{Way: pb.Credential_PHONE, Name: rq.Secret.HashPhone(rq.Number, digits), Label: to[:3] + "…" + to[len(to)-2:]}, nil
+	return to, &pb.Credential{Method: pb.Credential_PHONE, Name: rq.Secret.HashPhone(rq.Number, digits), Label: to[:3] + "…" + to[len(to)-2:]}, nil
 }
 
 // canSend reports whether codes can travel in a way.
@@ -76,7 +76,7 @@ func (rq *request) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, erro
 	t, cm := rq.ticket(pb.Ticket_CODE, challenge(c)), codeMessage{To: to, By: byMail}
 	costs := []budget{rq.tenantBudget(mailedCodes, "mails")}
 	resp := &pb.SendCodeResponse{ExpiresIn: uint32(ticketTTLs[t.Use] / time.Second)}
-	if c.Way == pb.Credential_PHONE {
+	if c.Method == pb.Credential_PHONE {
 		t.Notes, costs = []string{to[:prefixBytes]}, []budget{rq.prefixBudget(to[:prefixBytes]), rq.tenantBudget(paidCodes, "SMS and calls")}
 		if cm.By = bySMS; req.Call {
 			cm.By, resp.Caller = byCall, rq.Phone.CallsFrom
@@ -93,7 +93,7 @@ func (rq *request) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, erro
 		return nil, err
 	}
 	sent := sentBefore(t.Proves, begun)
-	if resp.AgainIn = begun.AgainIn; begun.LongId != 0 {
+	if resp.RetryIn = begun.RetryIn; begun.LongId != 0 {
 		t.Proves.Id, t.LongCode, resp.LongCode, cm.long = begun.LongId, true, true, true
 		if cm.By == byCall {
 			cm.By, resp.Caller = bySMS, ""
@@ -113,7 +113,7 @@ func (rq *request) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, erro
 	if scarce != nil && !sent {
 		rq.refund(rq.failureBudget(c.Name))
 	}
-	if c.Way == pb.Credential_PHONE {
+	if c.Method == pb.Credential_PHONE {
 		t.Notes = append(t.Notes, simNotes[got.NewSIMCard])
 	}
 	resp.Challenge = rq.tickets.seal(t)
@@ -121,14 +121,14 @@ func (rq *request) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, erro
 }
 
 // sentBefore reports whether the attempt has joined an earlier long code.
-func sentBefore(p *pb.Proved, begun *pb.BeginAttemptResponse) bool {
+func sentBefore(p *pb.VerifiedProof, begun *pb.BeginAttemptResponse) bool {
 	return begun.LongId != 0 && begun.LongId != p.Id
 }
 
 // allow counts a code against all limits. When strangers have used up what all share, nothing is written any
 // more, and known devices have a reserve.
 // scarce has the reserve of urgent names and a failure of this name, if the code is from that reserve.
-func (rq *request) allow(p *pb.Proved, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce []budget, err error) {
+func (rq *request) allow(p *pb.VerifiedProof, ticket string, shared []budget) (begun *pb.BeginAttemptResponse, scarce []budget, err error) {
 	if err := rq.spend(rq.addressBudget()); err != nil {
 		return nil, nil, err
 	}
@@ -184,7 +184,7 @@ func (rq *request) code(t *pb.Ticket) string {
 }
 
 // checkCode says whether a code is right only after the guess was counted durably.
-func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
+func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
 	right := hmac.Equal([]byte(separators.Replace(answer)), []byte(separators.Replace(rq.code(t))))
 	tried, err := call[*pb.TryCodeResponse](rq, rq.as(""), &pb.TryCodeRequest{Name: t.Proves.Credential.Name, Id: t.Proves.Id, Right: right})
 	switch {
@@ -200,12 +200,12 @@ func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.Proved, error) {
 }
 
 // beginAttempt counts an attempt at a name.
-func (rq *request) beginAttempt(name string, p *pb.Proved, device string, known bool) (*pb.BeginAttemptResponse, error) {
-	return call[*pb.BeginAttemptResponse](rq, entity.Caller{Tenant: rq.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Way: p.Credential.Way, Known: known})
+func (rq *request) beginAttempt(name string, p *pb.VerifiedProof, device string, known bool) (*pb.BeginAttemptResponse, error) {
+	return call[*pb.BeginAttemptResponse](rq, entity.Caller{Tenant: rq.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Method: p.Credential.Method, Known: known})
 }
 
 // withdrawAttempt takes an attempt back, and returns how many others there were.
-func (rq *request) withdrawAttempt(name string, p *pb.Proved) uint32 {
+func (rq *request) withdrawAttempt(name string, p *pb.VerifiedProof) uint32 {
 	left, _ := call[*pb.WithdrawAttemptResponse](rq, rq.as(""), &pb.WithdrawAttemptRequest{Name: name, Id: p.Id}) // If it fails, the attempt counts.
 	return left.GetOthers()
 }

@@ -15,15 +15,15 @@ func (rq *request) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityR
 	return &pb.ConfirmIdentityResponse{}, err
 }
 
-func (rq *request) stopTakeBack(req *pb.StopTakeBackRequest) (*pb.StopTakeBackResponse, error) {
-	object, err := &pb.ObjectToTakeBackRequest{}, error(nil)
+func (rq *request) stopTakeBack(req *pb.StopReclaimRequest) (*pb.StopReclaimResponse, error) {
+	object, err := &pb.RejectReclaimRequest{}, error(nil)
 	if rq.Caller.Key() == "" {
 		object.Proved, err = rq.checkFor(rq.Caller.User, nil, req.Proof)
 	}
 	if err == nil {
-		_, err = call[*pb.ObjectToTakeBackResponse](rq, rq.Caller, object)
+		_, err = call[*pb.RejectReclaimResponse](rq, rq.Caller, object)
 	}
-	return &pb.StopTakeBackResponse{}, err
+	return &pb.StopReclaimResponse{}, err
 }
 
 func (rq *request) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse, error) {
@@ -32,18 +32,18 @@ func (rq *request) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse,
 		return nil, err
 	}
 	switch c := p.Credential; {
-	case req.Recovery && c.Way != pb.Credential_MAIL:
+	case req.Recovery && c.Method != pb.Credential_MAIL:
 		return nil, entity.Errorf(entity.Invalid, "only a mail address can recover the second password")
 	case req.Recovery:
-		c.Way = pb.Credential_RECOVERY_MAIL
-	case c.Way == pb.Credential_PASSKEY:
+		c.Method = pb.Credential_RECOVERY_MAIL
+	case c.Method == pb.Credential_PASSKEY:
 		c.Label = req.Label
 	}
-	return &pb.AddCredentialResponse{}, rq.storeCredential(&pb.KeepCredentialRequest{Proved: p, NumberLost: req.NumberLost})
+	return &pb.AddCredentialResponse{}, rq.storeCredential(&pb.StoreCredentialRequest{Proved: p, NumberLost: req.NumberLost})
 }
 
 // offeredCredential returns what a request has proved, or what a server key vouches for.
-func (rq *request) offeredCredential(req *pb.AddCredentialRequest) (*pb.Proved, error) {
+func (rq *request) offeredCredential(req *pb.AddCredentialRequest) (*pb.VerifiedProof, error) {
 	switch {
 	case req.Verified == "":
 		in, err := rq.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_NEW_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_APPROVAL)
@@ -56,9 +56,9 @@ func (rq *request) offeredCredential(req *pb.AddCredentialRequest) (*pb.Proved, 
 }
 
 // storeCredential adds a credential to the caller's account. Only whoever has proved a name learns that it is taken.
-func (rq *request) storeCredential(req *pb.KeepCredentialRequest) error {
+func (rq *request) storeCredential(req *pb.StoreCredentialRequest) error {
 	req.Present = rq.installation != nil && rq.device == rq.Caller.Device
-	if c := req.Proved.Credential; c.Way.Leads() {
+	if c := req.Proved.Credential; c.Method.Leads() {
 		at, _, err := rq.lookUpWithRecovery(c)
 		if err != nil {
 			return err
@@ -71,6 +71,6 @@ func (rq *request) storeCredential(req *pb.KeepCredentialRequest) error {
 		}
 		req.Replaces = cmp.Or(at.user, at.stale)
 	}
-	_, err := call[*pb.KeepCredentialResponse](rq, rq.Caller, req)
+	_, err := call[*pb.StoreCredentialResponse](rq, rq.Caller, req)
 	return err
 }

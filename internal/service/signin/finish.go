@@ -22,7 +22,7 @@ type account struct {
 	former []string // the users whose accounts it may be able to bring back
 	// barred says why the name cannot go to another account now, if it cannot.
 	barred error
-	*pb.LookAtLoginResponse
+	*pb.GetLoginStateResponse
 }
 
 // loadAccount returns the account of a user. It does the same work if there is none.
@@ -31,8 +31,8 @@ func (rq *request) loadAccount(userID string) (account, error) {
 	if userID == "" {
 		who = ratelimit.AnonymousCaller(rq.Number, rq.From)
 	}
-	seen, err := call[*pb.LookAtLoginResponse](rq, who, &pb.LookAtLoginRequest{})
-	return account{user: userID, LookAtLoginResponse: seen}, err
+	seen, err := call[*pb.GetLoginStateResponse](rq, who, &pb.GetLoginStateRequest{})
+	return account{user: userID, GetLoginStateResponse: seen}, err
 }
 
 // lookUp returns the account that has a credential.
@@ -43,7 +43,7 @@ func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
 	}
 	defer func() { found.former = holder.FormerUserIds }()
 	switch at, err := rq.loadAccount(holder.UserId); {
-	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
+	case err != nil || pb.FindCredential(at.Credentials, c.Method, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
 		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", user.FormatTime(holder.BarredUntil))}, nil
@@ -89,7 +89,7 @@ func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []reco
 func chosenAccount(req *pb.FinishSignInRequest, ways []recoveryOption) string {
 	for _, w := range ways {
 		named := (req.UserId == "" || req.UserId == w.user) && (req.AddedAt == 0 || req.AddedAt == w.Credential.AddedAt)
-		if req.TakeBack && !req.IgnoreFormer && named {
+		if req.Reclaim && !req.IgnoreFormer && named {
 			return w.user
 		}
 	}
@@ -107,13 +107,13 @@ func errBeingDeleted() error {
 // canRelease reports whether somebody else may take a credential from the account: a number that may have a
 // new owner.
 func (a account) canRelease(c *pb.Credential) bool {
-	return c.Way == pb.Credential_PHONE && a.GetDormant()
+	return c.Method == pb.Credential_PHONE && a.GetDormant()
 }
 
 // signInAttempt holds the verified proofs of a request and the account that they lead to.
 type signInAttempt struct {
 	user          string // empty: nobody has approved the link yet
-	first, second *pb.Proved
+	first, second *pb.VerifiedProof
 	create        bool
 	offer         *pb.FormerOffer // they have to choose first
 	takeBack      bool
@@ -124,14 +124,14 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App); err != nil {
 		return nil, err // Before a name is taken.
 	}
-	if req.TakeBack && req.SignUp {
-		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set take_back or sign_up, not both")
+	if req.Reclaim && req.SignUp {
+		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set reclaim or sign_up, not both")
 	}
 	in, err := rq.authenticate(req)
 	if err != nil {
 		return nil, err
 	}
-	if in.takeBack = in.takeBack || req.TakeBack; in.takeBack && req.UserId != "" && in.user != req.UserId {
+	if in.takeBack = in.takeBack || req.Reclaim; in.takeBack && req.UserId != "" && in.user != req.UserId {
 		return nil, errOtherAccount()
 	}
 	if in.offer != nil {
@@ -141,8 +141,8 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: rq.link(in.first)}}, nil
 	}
 	from := rq.GeoIP.find(rq.From)
-	entered, err := call[*pb.EnterResponse](rq, rq.as(in.user), &pb.EnterRequest{
-		First: in.first, Second: in.second, Create: in.create, TakeBack: in.takeBack, Replaces: in.replaces,
+	entered, err := call[*pb.SignInDeviceResponse](rq, rq.as(in.user), &pb.SignInDeviceRequest{
+		First: in.first, Second: in.second, Create: in.create, Reclaim: in.takeBack, Replaces: in.replaces,
 		Model: rq.installation.Model, Os: rq.installation.Os, App: rq.installation.App,
 		Network: rq.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
@@ -160,7 +160,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	if entered.IssuedAt == 0 {
 		return resp, nil
 	}
-	tokens, err := rq.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: rq.device, Proves: &pb.Proved{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
+	tokens, err := rq.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: rq.device, Proves: &pb.VerifiedProof{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
 	resp.Next = &pb.FinishSignInResponse_Tokens{Tokens: tokens}
 	return resp, err
 }
@@ -188,31 +188,31 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	}
 	c := in.first.Credential
 	at, ways, err := rq.lookUpWithRecovery(c)
-	if held := pb.FindCredential(at.GetCredentials(), c.Way, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
+	if held := pb.FindCredential(at.GetCredentials(), c.Method, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
 		ways = slices.DeleteFunc(ways, func(w recoveryOption) bool { return w.Credential.AddedAt > held.AddedAt })
 	}
 	back := chosenAccount(req, ways)
 	switch in.user = at.user; {
 	case back != "":
 		return signInAttempt{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
-	case !req.TakeBack && !req.IgnoreFormer && len(ways) > 0:
+	case !req.Reclaim && !req.IgnoreFormer && len(ways) > 0:
 		offer := &pb.FormerOffer{OtherAccount: at.user != ""}
 		for _, w := range ways {
 			offer.Accounts = append(offer.Accounts, &pb.FormerOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
 		}
 		return signInAttempt{offer: offer}, nil
-	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.canRelease(c)):
+	case err != nil, c.Method == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.canRelease(c)):
 		return in, err
-	case req.TakeBack && req.UserId != "" && len(ways) > 0:
+	case req.Reclaim && req.UserId != "" && len(ways) > 0:
 		return in, errOtherAccount()
-	case req.TakeBack:
+	case req.Reclaim:
 		return in, entity.Errorf(entity.NotFound, "this is in no account, and is the anchor of none that it has left")
 	case at.barred != nil:
 		return in, at.barred
 	case !user.CreateUsers.Of(rq.Policy):
 		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
 	}
-	held, err := call[*pb.HoldNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.HoldNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
+	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
 	return signInAttempt{user: held.GetUserId(), first: in.first, create: true}, err
 }
 
@@ -245,7 +245,7 @@ func (rq *request) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) 
 
 // checkFor checks a further proof of a user. A password is the second one, if they have that. Each first
 // factor has guesses of its own, so that whoever has one cannot use up those that follow the anchor. first may be nil.
-func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.Proved, error) {
+func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.VerifiedProof, error) {
 	if proof.GetChallenge() != "" {
 		in, err := rq.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
 		return in.first, err
@@ -254,9 +254,9 @@ func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof
 	if err != nil {
 		return nil, err
 	}
-	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetWay(), pb.Credential_PASSWORD)
+	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetMethod(), pb.Credential_PASSWORD)
 	after := ""
-	if first.GetWay() != pb.Credential_OTHER_DEVICE { // Each link has another name.
+	if first.GetMethod() != pb.Credential_OTHER_DEVICE { // Each link has another name.
 		after = first.GetName()
 	}
 	return rq.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())

@@ -45,7 +45,7 @@ func city(name, country mm.String, latitude, longitude mm.Float64) mm.Map {
 // lastSignIn returns the city and the doubts of the latest entry in the security log.
 func (a *app) lastSignIn() string {
 	e := a.do(&pb.SecurityLogRequest{}).(*pb.SecurityLogResponse).Entries[0]
-	return fmt.Sprint(e.City, " ", e.Doubts)
+	return fmt.Sprint(e.City, " ", e.Risks)
 }
 
 func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {

@@ -21,15 +21,15 @@ func (rq *request) useLink() *pb.UseLinkResponse {
 }
 
 // approval returns what the approval of a link proves.
-func (rq *request) approval(id uint64) *pb.Proved {
-	return &pb.Proved{Id: id, Credential: &pb.Credential{Way: pb.Credential_OTHER_DEVICE, Name: rq.sealed("link", fmt.Sprint(id))}}
+func (rq *request) approval(id uint64) *pb.VerifiedProof {
+	return &pb.VerifiedProof{Id: id, Credential: &pb.Credential{Method: pb.Credential_OTHER_DEVICE, Name: rq.sealed("link", fmt.Sprint(id))}}
 }
 
 // link returns a link that is valid from now on. It has as little as possible, so that its QR code is
 // easy to read.
-func (rq *request) link(waits *pb.Proved) string {
+func (rq *request) link(waits *pb.VerifiedProof) string {
 	device := fmt.Sprintf("%.40s", entity.DeviceName(rq.installation.Model, rq.installation.Os))
-	return rq.url() + linkMark + rq.tickets.seal(rq.ticket(pb.Ticket_LINK, &pb.Proved{Id: waits.Id}, device, rq.network()))
+	return rq.url() + linkMark + rq.tickets.seal(rq.ticket(pb.Ticket_LINK, &pb.VerifiedProof{Id: waits.Id}, device, rq.network()))
 }
 
 func (rq *request) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) {

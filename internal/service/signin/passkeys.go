@@ -55,7 +55,7 @@ func (k webAuthnUser) WebAuthnDisplayName() string { return k.name }
 func (k webAuthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
 	for _, c := range k.GetCredentials() {
 		var key webauthn.Credential
-		if c.Way == pb.Credential_PASSKEY && json.Unmarshal([]byte(c.Verifier), &key) == nil {
+		if c.Method == pb.Credential_PASSKEY && json.Unmarshal([]byte(c.Verifier), &key) == nil {
 			all = append(all, key)
 		}
 	}
@@ -69,7 +69,7 @@ func (rq *request) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, op
 		return "", "", err
 	}
 	shown, err := json.Marshal(options)
-	return rq.tickets.seal(rq.ticket(use, challenge(&pb.Credential{Way: pb.Credential_PASSKEY}), string(kept))), string(shown), err
+	return rq.tickets.seal(rq.ticket(use, challenge(&pb.Credential{Method: pb.Credential_PASSKEY}), string(kept))), string(shown), err
 }
 
 // resume returns what is needed to check the answer to a ceremony.
@@ -135,7 +135,7 @@ func (rq *request) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse
 }
 
 // checkNewPasskey keeps only what later signatures are checked with, and not who has made the device.
-func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error) {
+func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
 	party, session, err := rq.resume(t)
 	if err != nil {
 		return nil, err

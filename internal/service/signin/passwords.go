@@ -99,7 +99,7 @@ func (rq *request) peppered(password string) string {
 }
 
 // newPassword returns the credential for a password that is good enough.
-func (rq *request) newPassword(way pb.Credential_Way, password, username string) (*pb.Proved, error) {
+func (rq *request) newPassword(way pb.Credential_Method, password, username string) (*pb.VerifiedProof, error) {
 	if n := utf8.RuneCountInString(password); n < minPasswordLength || n > maxPasswordLength {
 		return nil, entity.Errorf(entity.Invalid, "a password has from %d to %d characters", minPasswordLength, maxPasswordLength)
 	}
@@ -109,7 +109,7 @@ func (rq *request) newPassword(way pb.Credential_Way, password, username string)
 	if rq.breached(password) {
 		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
 	}
-	c := &pb.Credential{Way: way, Name: rand.Text()}
+	c := &pb.Credential{Method: way, Name: rand.Text()}
 	return challenge(c), rq.hashPool.do(rq.ctx, rq.From, rq.Caller.User != "", func() (err error) {
 		c.Verifier, err = argon2id.CreateHash(rq.peppered(password), hashParams)
 		return err
@@ -165,9 +165,9 @@ func (rq *request) breached(password string) (found bool) {
 
 // checkPassword counts a guess at a name before it is checked, so that many at once are no more than one
 // after the other. It does the same work if there is no account or no password.
-func (rq *request) checkPassword(name string, at account, way pb.Credential_Way, password string) (*pb.Proved, error) {
+func (rq *request) checkPassword(name string, at account, way pb.Credential_Method, password string) (*pb.VerifiedProof, error) {
 	stored := pb.FindCredential(at.GetCredentials(), way, "")
-	p, guesses := challenge(&pb.Credential{Way: way, Name: stored.GetName()}), rq.sealed("guesses", way.String(), name)
+	p, guesses := challenge(&pb.Credential{Method: way, Name: stored.GetName()}), rq.sealed("guesses", way.String(), name)
 	if _, err := rq.beginAttempt(guesses, p, rq.device, at.GetKnown()); err != nil {
 		return nil, err
 	}
@@ -254,5 +254,5 @@ func (rq *request) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordRespo
 		return nil, entity.Errorf(entity.Invalid, "the hint must not contain the password")
 	}
 	p.Credential.Label = req.Hint
-	return &pb.SetPasswordResponse{}, rq.storeCredential(&pb.KeepCredentialRequest{Proved: p})
+	return &pb.SetPasswordResponse{}, rq.storeCredential(&pb.StoreCredentialRequest{Proved: p})
 }

@@ -102,14 +102,14 @@ func TestSignUp_IsIdempotent(t *testing.T) {
 
 func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
-	fx.stops = "Logins.Enter"
+	fx.stops = "Logins.SignInDevice"
 	fx.app().refused(signUp(gardener), entity.Unknown)
 	fx.stranger(1).refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
 	ann := fx.app()
 	ann.finish(with(gardener))
 	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
 
-	fx.stops = "Logins.Enter"
+	fx.stops = "Logins.SignInDevice"
 	fx.app().refused(signUp(gardener), entity.Unknown)
 	fx.advance(183 * day) // Nobody comes back, so it ends like any idle account, after two weeks' notice.
 	fx.advance(14 * day)
@@ -136,7 +136,7 @@ func TestPassword_HashNeedsTenantPepper(t *testing.T) {
 }
 
 func TestPassword_FreeUsernameIsNotANumber(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "free_usernames", true)
+	fx := newFixture(t, "password_sign_up", true, "relaxed_usernames", true)
 	ann, laptop := fx.app(), fx.app()
 	ann.refused(signUp(&pb.Proof{Name: "13800138000", Answer: password}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "1.Ann-B", Answer: password}))

@@ -14,7 +14,7 @@ func (a *app) hasNumber(want string) {
 	a.t.Helper()
 	got := ""
 	for _, c := range a.list().Credentials {
-		if c.Way == pb.Credential_PHONE {
+		if c.Method == pb.Credential_PHONE {
 			got = c.Label
 		}
 	}

@@ -36,7 +36,7 @@ func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider
 	p, back := rq.providers[t.Notes[0]], t.Notes[1]
 	switch {
 	case p == nil:
-		return entity.Errorf(entity.NotFound, "there is no such provider; SignIn.Ways lists them")
+		return entity.Errorf(entity.NotFound, "there is no such provider; SignIn.Methods lists them")
 	case back != rq.url()+"/" && !slices.Contains(p.ReturnURLs, back):
 		return entity.Errorf(entity.Invalid, "return_to is not among the return_urls of this provider")
 	}
@@ -61,7 +61,7 @@ func (rq *request) secrets(t *pb.Ticket) (state, nonce, verifier string) {
 }
 
 func (rq *request) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse, error) {
-	t := rq.ticket(pb.Ticket_PROVIDER, challenge(&pb.Credential{Way: pb.Credential_PROVIDER}), req.Provider, cmp.Or(req.ReturnTo, rq.url()+"/"))
+	t := rq.ticket(pb.Ticket_PROVIDER, challenge(&pb.Credential{Method: pb.Credential_PROVIDER}), req.Provider, cmp.Or(req.ReturnTo, rq.url()+"/"))
 	resp := &pb.UseProviderResponse{Challenge: rq.tickets.seal(t)}
 	return resp, rq.withProvider(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
 		state, nonce, verifier := rq.secrets(t)
@@ -73,7 +73,7 @@ func (rq *request) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderRespo
 
 // checkProvider takes the address to which a provider has sent somebody back. Their name here is the
 // issuer with the subject, never a mail address that the provider claims. Its tokens are not kept.
-func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.Proved, error) {
+func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
 	return t.Proves, rq.withProvider(t, func(ctx context.Context, p *provider, client *oauth2.Config) error {
 		denied := entity.Errorf(entity.Denied, "%s has not confirmed who you are; begin again", p.Title)
 		state, nonce, verifier := rq.secrets(t)

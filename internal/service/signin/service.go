@@ -126,7 +126,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	rq := &request{Service: s, RequestInfo: from, ctx: ctx}
-	if ways, ok := req.(*pb.SignInWaysRequest); ok {
+	if ways, ok := req.(*pb.SignInMethodsRequest); ok {
 		return rq.methods(ways), nil
 	}
 	if err := rq.admit(req); err != nil {
@@ -149,7 +149,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		return rq.refresh(req)
 	case *pb.ConfirmIdentityRequest:
 		return rq.confirm(req)
-	case *pb.StopTakeBackRequest:
+	case *pb.StopReclaimRequest:
 		return rq.stopTakeBack(req)
 	case *pb.AddCredentialRequest:
 		return rq.add(req)
@@ -211,12 +211,12 @@ func (rq *request) findTenant(name string) *tenant {
 	return found[0]
 }
 
-func (rq *request) methods(req *pb.SignInWaysRequest) *pb.SignInWaysResponse {
+func (rq *request) methods(req *pb.SignInMethodsRequest) *pb.SignInMethodsResponse {
 	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil {
-		return &pb.SignInWaysResponse{}
+		return &pb.SignInMethodsResponse{}
 	}
 	_, noPasskeys := rq.relyingParty()
-	resp := &pb.SignInWaysResponse{
+	resp := &pb.SignInMethodsResponse{
 		Mail: rq.canSend(byMail), Sms: rq.canSend(bySMS), Call: rq.canSend(byCall), Passkeys: noPasskeys == nil,
 		PasswordSignUp: passwordSignUp.Of(rq.Policy) && user.CreateUsers.Of(rq.Policy), Url: rq.url(),
 	}

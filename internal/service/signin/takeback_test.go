@@ -49,14 +49,14 @@ func TestTakeBack_UsesCallersAccount(t *testing.T) {
 	fx, earlier := settled(t, annMail)
 	earlier.confirms(annMail).adds(newMail)
 	ann := fx.decoy(annMail)
-	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, UserId: ann.tokens.UserId})
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Reclaim: true, UserId: ann.tokens.UserId})
 	ann.signsInWith("MAIL a…@example.org")
 	earlier.signsInWith("MAIL n…@example.org")
 }
 
 func TestTakeBack_ServerKeyEndsOption(t *testing.T) {
 	for name, rescue := range map[string]proto.Message{
-		"adds":    &pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})},
+		"adds":    &pb.StoreCredentialRequest{Proved: challenge(&pb.Credential{Method: pb.Credential_PASSWORD, Name: "new"})},
 		"removes": &pb.RemoveCredentialRequest{Id: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,9 +83,9 @@ func TestTakeBack_ByRemovedProvider(t *testing.T) {
 	phone, ann := fx.app(), fx.app()
 	phone.finish(with(phone.returns("good", nil)))
 	phone.adds(eveMail).removes(pb.Credential_PROVIDER)
-	ann.finish(&pb.FinishSignInRequest{Proof: ann.returns("good", nil), TakeBack: true})
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.returns("good", nil), Reclaim: true})
 	ann.inside(phone, true)
-	if all := ann.list().Credentials; len(all) != 1 || all[0].Way != pb.Credential_PROVIDER {
+	if all := ann.list().Credentials; len(all) != 1 || all[0].Method != pb.Credential_PROVIDER {
 		t.Errorf("the account has %v", all)
 	}
 }
@@ -99,12 +99,12 @@ func TestTakeBack_OffersEachFormerAccount(t *testing.T) {
 	if len(offered) != 2 {
 		t.Fatalf("the offer has %v", offered)
 	}
-	ann.finish(&pb.FinishSignInRequest{Proof: proof, TakeBack: true, AddedAt: offered[1].AddedAt})
+	ann.finish(&pb.FinishSignInRequest{Proof: proof, Reclaim: true, AddedAt: offered[1].AddedAt})
 	ann.inside(second, true)
 
 	fx.advance(day)
 	ann.confirms(annMail).locks().advance(time.Minute)
-	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, IgnoreFormer: true})
+	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), Reclaim: true, IgnoreFormer: true})
 	ann.inside(second, true)
 	ann.signsInWith("MAIL a…@example.org")
 }
@@ -116,7 +116,7 @@ func (a *app) confirmsWithPassword() *app {
 }
 
 func TestTakeBack_SurvivesStolenPassword(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
 	ann.adds(annMail).advance(8 * day)
@@ -125,8 +125,8 @@ func TestTakeBack_SurvivesStolenPassword(t *testing.T) {
 	fx.app().takesBack(annMail).inside(ann, true)
 }
 
-func (a *app) stops(to string) *pb.StopTakeBackRequest {
-	return &pb.StopTakeBackRequest{Proof: a.code(to)}
+func (a *app) stops(to string) *pb.StopReclaimRequest {
+	return &pb.StopReclaimRequest{Proof: a.code(to)}
 }
 
 func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
@@ -160,7 +160,7 @@ func TestTakeBack_StolenPhoneCannotDelay(t *testing.T) {
 	phone.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
 	fx.advance(8 * day)
 	ann := fx.stranger(1).takesBack(annMail)
-	if mine, theirs := ann.list().TakeBack, phone.list().TakeBack; !mine.GetHere() || theirs.GetHere() || theirs.GetAt() != ann.list().TrustedAt {
+	if mine, theirs := ann.list().Reclaim, phone.list().Reclaim; !mine.GetHere() || theirs.GetHere() || theirs.GetAt() != ann.list().TrustedAt {
 		t.Fatalf("her device is told %v, and the phone %v", mine, theirs)
 	}
 	phone.disowns(ann)
@@ -172,9 +172,9 @@ func TestTakeBack_StolenPhoneCannotDelay(t *testing.T) {
 		&pb.RemoveCredentialRequest{Id: 1},
 		&pb.SetPasswordRequest{Password: password, Second: true},
 		&pb.DeleteAccountRequest{UserId: phone.tokens.UserId},
-		&pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
+		&pb.StopReclaimRequest{Proof: &pb.Proof{Answer: password}},
 		&pb.ExportRequest{},
-		&pb.SetIdleRequest{Days: 30},
+		&pb.SetIdleDaysRequest{Days: 30},
 		phone.stops(newNumber),
 		phone.takingBack(newNumber),
 	} {
@@ -221,7 +221,7 @@ func TestTakeBack_OwnerCanCancel(t *testing.T) {
 
 func TestTakeBack_ServerKeyCanCancel(t *testing.T) {
 	for name, req := range map[string]proto.Message{
-		"by itself":                     &pb.StopTakeBackRequest{},
+		"by itself":                     &pb.StopReclaimRequest{},
 		"with an address that is there": &pb.AddCredentialRequest{Verified: annMail},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -244,11 +244,11 @@ func TestTakeBack_PendingStillAllowsDisown(t *testing.T) {
 }
 
 func TestAnchor_FallsBackToPassword(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	phone, ann := fx.app(), fx.stranger(1)
 	phone.finish(signUp(gardener))
 	phone.adds(eveMail).advance(6*day + 12*time.Hour)
-	ann.finish(&pb.FinishSignInRequest{Proof: gardener, TakeBack: true})
+	ann.finish(&pb.FinishSignInRequest{Proof: gardener, Reclaim: true})
 	fx.advance(13 * time.Hour) // The thief's address is a week old now.
 	phone.refused(phone.takingBack(eveMail), entity.Denied)
 	fx.advance(11 * time.Hour)
@@ -257,7 +257,7 @@ func TestAnchor_FallsBackToPassword(t *testing.T) {
 }
 
 func TestAnchor_NewPasswordDoesNotPromoteAttacker(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
 	ann.adds(eveMail).do(&pb.SetPasswordRequest{Password: "a better one"})
@@ -270,7 +270,7 @@ func TestTakeBack_RejectsUsedCode(t *testing.T) {
 	ann := fx.app()
 	proof := ann.code(annMail)
 	ann.finish(with(proof))
-	ann.refused(&pb.FinishSignInRequest{Proof: proof, TakeBack: true}, entity.Expired) // It must not pass for a repeat.
+	ann.refused(&pb.FinishSignInRequest{Proof: proof, Reclaim: true}, entity.Expired) // It must not pass for a repeat.
 }
 
 // The server sees the same as when a thief has kept the phone, and the owner comes on a new one.
@@ -297,7 +297,7 @@ func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
 			decoy := fx.app().signIn(newNumber)
 			fx.advance(time.Hour)
 			// The gateway names her if it asks just after a thief has removed the number.
-			must(t, decoy.directly(&pb.KeepCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
+			must(t, decoy.directly(&pb.StoreCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
 			if fx.advance(6 * day); used {
 				ann.list()
 			}
@@ -314,7 +314,7 @@ func TestAnchor_RecoversAfterMoveToOtherAccount(t *testing.T) {
 	decoy := fx.decoy(annMail)
 	ann.takesBack(annMail).advance(3 * day)
 	fx.app().signIn(annMail).inside(ann, true) // The decoy is not offered.
-	decoy.finish(&pb.FinishSignInRequest{Proof: decoy.code(annMail), TakeBack: true, UserId: decoy.tokens.UserId})
+	decoy.finish(&pb.FinishSignInRequest{Proof: decoy.code(annMail), Reclaim: true, UserId: decoy.tokens.UserId})
 	fx.app().takesBack(annMail).inside(ann, true)
 }
 
@@ -337,12 +337,12 @@ func TestTakeBack_StolenPhoneCannotExhaustGuesses(t *testing.T) {
 
 func TestTakeBack_CancelLeavesTimeToChangePassword(t *testing.T) {
 	for name, stop := range map[string]proto.Message{
-		"stopped":    &pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
-		"taken back": &pb.FinishSignInRequest{Proof: gardener, TakeBack: true},
+		"stopped":    &pb.StopReclaimRequest{Proof: &pb.Proof{Answer: password}},
+		"taken back": &pb.FinishSignInRequest{Proof: gardener, Reclaim: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, "password_sign_up", true)
-			ann, eve, again := fx.app(), fx.stranger(1), &pb.FinishSignInRequest{Proof: gardener, TakeBack: true}
+			ann, eve, again := fx.app(), fx.stranger(1), &pb.FinishSignInRequest{Proof: gardener, Reclaim: true}
 			ann.finish(signUp(gardener))
 			fx.advance(time.Hour)
 			eve.finish(again)
@@ -387,7 +387,7 @@ func TestAnchor_CodeCannotDisplaceSuccessor(t *testing.T) {
 }
 
 func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, change := fx.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
 	ann.finish(signUp(gardener))
 	ann.adds(annNumber).advance(6 * day)
@@ -430,7 +430,7 @@ func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 }
 
 func TestDisown_KeepsAnchor(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, changed := fx.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
 	ann.finish(signUp(gardener))
 	eve := ann.adds(annMail).app().signIn(annMail)
@@ -439,7 +439,7 @@ func TestDisown_KeepsAnchor(t *testing.T) {
 	ann.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: changed.Answer})
 	eve.disowns(ann)
-	ann.finish(&pb.FinishSignInRequest{Proof: changed, TakeBack: true})
+	ann.finish(&pb.FinishSignInRequest{Proof: changed, Reclaim: true})
 	eve.isOut()
 }
 
@@ -463,7 +463,7 @@ func TestDisown_KeepsAnchorSuccessor(t *testing.T) {
 }
 
 func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
-	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann := fx.app()
 	ann.finish(signUp(gardener))
 	ann.adds(annNumber).advance(8 * day)
@@ -472,7 +472,7 @@ func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
 	ann.confirmsWithPassword().adds(eveMail).advance(time.Hour)
 	ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(eveMail)}, entity.Denied)
 	ann.confirmsWithPassword().removes(pb.Credential_MAIL)
-	if ann.adds(annMail).advance(2 * day); ann.list().Anchor.GetWay() != pb.Credential_PASSWORD {
+	if ann.adds(annMail).advance(2 * day); ann.list().Anchor.GetMethod() != pb.Credential_PASSWORD {
 		t.Errorf("the anchor is %v", ann.list().Anchor)
 	}
 }
@@ -489,7 +489,7 @@ func TestAnchor_SuccessorCannotBeReportedLost(t *testing.T) {
 }
 
 func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
-	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_pause", time.Duration(0))
+	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_resend_delay", time.Duration(0))
 	fx.app().signIn(annNumber).locks()
 	fx.app().signIn(newNumber).locks()
 	fx.stranger(2).code(annNumber + "1")
@@ -510,7 +510,7 @@ func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
 // A service that answers too late may have sent the code, and charges for it.
 func TestCodeReserve_LimitsFailures(t *testing.T) {
 	const numbers, reserve = 5, 10
-	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_pause", time.Duration(0))
+	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_resend_delay", time.Duration(0))
 	his := func(i int) string { return fmt.Sprint("+44770090077", i%numbers) }
 	for i := range numbers {
 		fx.stranger(1 + i).signIn(his(i)).locks()
@@ -560,7 +560,7 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_pause", time.Duration(0))
+			fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_resend_delay", time.Duration(0))
 			phone, own := fx.app().signIn(annNumber), fx.stranger(4).signIn(annNumber+"3")
 			steal(phone)
 			fx.stranger(2).try(&pb.SendCodeRequest{To: annNumber + "1"})

@@ -86,12 +86,12 @@ func (s *entityTakeover) settle() (changed time.Time) {
 		_, err := s.asks("phone", req)
 		must(s.t, err)
 	}
-	does(&pb.EnterRequest{First: s.proof(s.owners[0]), Create: true, Network: "home"})
+	does(&pb.SignInDeviceRequest{First: s.proof(s.owners[0]), Create: true, Network: "home"})
 	confirms, young := s.owners[0], s.IntN(3) == 0
 	if s.IntN(2) == 0 {
 		more := s.credentials("owner", pb.Credential_SECOND_PASSWORD, pb.Credential_RECOVERY_MAIL)
 		for _, c := range more[:1+s.IntN(2)] {
-			does(&pb.KeepCredentialRequest{Proved: &pb.Proved{Id: s.Uint64(), Credential: c}})
+			does(&pb.StoreCredentialRequest{Proved: &pb.VerifiedProof{Id: s.Uint64(), Credential: c}})
 			s.codes = append(s.codes, c)
 		}
 		s.second, confirms, s.codes = more[0], more[0], s.codes[1:]
@@ -99,39 +99,39 @@ func (s *entityTakeover) settle() (changed time.Time) {
 	s.advance(8 * day)
 	does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
 	for _, c := range s.owners[1:] {
-		does(&pb.KeepCredentialRequest{Proved: s.proof(c)})
+		does(&pb.StoreCredentialRequest{Proved: s.proof(c)})
 	}
 	if !young {
 		s.advance(8 * day)
 	}
-	if s.owners[0].Way == pb.Credential_MAIL && s.IntN(3) == 0 {
+	if s.owners[0].Method == pb.Credential_MAIL && s.IntN(3) == 0 {
 		s.owners[0], changed = s.credentials("owner's new", pb.Credential_MAIL)[0], s.Now()
 		does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
-		does(&pb.KeepCredentialRequest{Proved: s.proof(s.owners[0])})
+		does(&pb.StoreCredentialRequest{Proved: s.proof(s.owners[0])})
 	}
 	s.advance([]time.Duration{time.Hour, 3 * day, 7*day - 2*time.Hour}[s.IntN(3)])
 	does(&pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix()}) // So the account is not dormant.
 	for _, c := range s.owners {
-		if c.Way.Leads() {
+		if c.Method.Leads() {
 			s.codes = append(s.codes, c)
 		}
 	}
 	return changed
 }
 
-func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Way) (all []*pb.Credential) {
+func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Method) (all []*pb.Credential) {
 	for _, way := range ways {
-		all = append(all, &pb.Credential{Way: way, Name: fmt.Sprint("+", way, " of the ", whose, " in ", s.user)})
+		all = append(all, &pb.Credential{Method: way, Name: fmt.Sprint("+", way, " of the ", whose, " in ", s.user)})
 	}
 	return all
 }
 
 // proof is what the gateway makes of a code or a password. It cannot tell a recovery address from another one.
-func (s *entityTakeover) proof(c *pb.Credential) *pb.Proved {
-	if c = c.CloneVT(); c.Way == pb.Credential_RECOVERY_MAIL {
-		c.Way = pb.Credential_MAIL
+func (s *entityTakeover) proof(c *pb.Credential) *pb.VerifiedProof {
+	if c = c.CloneVT(); c.Method == pb.Credential_RECOVERY_MAIL {
+		c.Method = pb.Credential_MAIL
 	}
-	return &pb.Proved{Id: s.Uint64(), Credential: c}
+	return &pb.VerifiedProof{Id: s.Uint64(), Credential: c}
 }
 
 func (s *entityTakeover) asks(device string, req proto.Message) (proto.Message, error) {
@@ -144,13 +144,13 @@ func (s *entityTakeover) asks(device string, req proto.Message) (proto.Message, 
 }
 
 func (s *entityTakeover) takesBack(c *pb.Credential) bool {
-	req := &pb.EnterRequest{First: s.proof(c), TakeBack: true, Network: "abroad"}
+	req := &pb.SignInDeviceRequest{First: s.proof(c), Reclaim: true, Network: "abroad"}
 	reply, _ := s.asks("the owner's", req)
-	if resp, _ := reply.(*pb.EnterResponse); resp.GetSecondFactor() != nil && s.second != nil {
+	if resp, _ := reply.(*pb.SignInDeviceResponse); resp.GetSecondFactor() != nil && s.second != nil {
 		req.Second = s.proof(s.second)
 		reply, _ = s.asks("the owner's", req)
 	}
-	resp, _ := reply.(*pb.EnterResponse)
+	resp, _ := reply.(*pb.SignInDeviceResponse)
 	return resp.GetIssuedAt() != 0
 }
 
@@ -169,7 +169,7 @@ func (s *entityTakeover) move() {
 	provable, device := slices.Concat(s.codes, s.codes, s.thiefs), s.devices[s.IntN(len(s.devices))]
 	any := func() *pb.Credential { return provable[s.IntN(len(provable))] }
 	first := any()
-	for first.Way == pb.Credential_SECOND_PASSWORD { // The gateway takes it only after another proof.
+	for first.Method == pb.Credential_SECOND_PASSWORD { // The gateway takes it only after another proof.
 		first = any()
 	}
 	for _, c := range provable {
@@ -180,11 +180,11 @@ func (s *entityTakeover) move() {
 	var req proto.Message
 	switch fresh := fmt.Sprint("device", len(s.devices)); s.IntN(12) {
 	case 0, 1, 2, 3:
-		req = &pb.KeepCredentialRequest{Proved: &pb.Proved{Id: s.Uint64(), Credential: any()}, Present: true, NumberLost: s.IntN(2) == 0}
+		req = &pb.StoreCredentialRequest{Proved: &pb.VerifiedProof{Id: s.Uint64(), Credential: any()}, Present: true, NumberLost: s.IntN(2) == 0}
 	case 4:
 		req = &pb.RemoveCredentialRequest{Id: 1 + s.Uint32N(6)}
 	case 5, 6:
-		enter := &pb.EnterRequest{First: s.proof(first), TakeBack: s.IntN(3) == 0, Network: []string{"home", "far"}[s.IntN(2)]}
+		enter := &pb.SignInDeviceRequest{First: s.proof(first), Reclaim: s.IntN(3) == 0, Network: []string{"home", "far"}[s.IntN(2)]}
 		if s.IntN(2) == 0 {
 			enter.Second = s.proof(any())
 		}
@@ -196,7 +196,7 @@ func (s *entityTakeover) move() {
 	case 9:
 		req = &pb.RecognizeDeviceRequest{DeviceId: append(s.devices, "the owner's")[s.IntN(len(s.devices)+1)], Stranger: s.IntN(2) == 0}
 	case 10:
-		req = &pb.ObjectToTakeBackRequest{Proved: s.proof(any())}
+		req = &pb.RejectReclaimRequest{Proved: s.proof(any())}
 	default:
 		req = allOthers()
 	}

@@ -37,7 +37,7 @@ func TestTakeover_RandomAttacksFail(t *testing.T) {
 	const shards = 4
 	for first := range shards {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
-			fx := newFixture(t, "codes_per_day", 100, "code_pause", time.Duration(0), "codes_per_address", 1000, "sign_in_requests_per_minute", 1000)
+			fx := newFixture(t, "codes_per_day", 100, "code_resend_delay", time.Duration(0), "codes_per_address", 1000, "sign_in_requests_per_minute", 1000)
 			fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
 			for seed := first; seed < *games; seed += shards {
 				(&takeover{fixture: fx, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}).play(seed)
@@ -65,7 +65,7 @@ func (tk *takeover) play(seed int) {
 		phone.do(&pb.AddCredentialRequest{Proof: phone.proves(name)})
 	}
 	if tk.IntN(3) == 0 {
-		must(tk.t, phone.directly(&pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "the owner's"})}))
+		must(tk.t, phone.directly(&pb.StoreCredentialRequest{Proved: challenge(&pb.Credential{Method: pb.Credential_PASSWORD, Name: "the owner's"})}))
 	}
 	tk.user, tk.devices = phone.tokens.UserId, []*app{phone, phone.links()}
 	tk.advance(8 * day)
@@ -76,7 +76,7 @@ func (tk *takeover) play(seed int) {
 		tk.move()
 		tk.advance(time.Duration(tk.IntN(5)) * time.Minute)
 	}
-	if oldest.Way != pb.Credential_PROVIDER && tk.IntN(4) == 0 {
+	if oldest.Method != pb.Credential_PROVIDER && tk.IntN(4) == 0 {
 		tk.usesUpCodes(oldest)
 	}
 	tk.provable, tk.trace = tk.thiefs, append(tk.trace, "no more codes")
@@ -100,7 +100,7 @@ func (tk *takeover) play(seed int) {
 }
 
 // quiet reports whether there is nothing of which devices warn.
-func quiet(account *pb.LookAtLoginResponse) bool {
+func quiet(account *pb.GetLoginStateResponse) bool {
 	return account.Former == nil && pb.FindCredential(account.Credentials, pb.Credential_SECOND_PASSWORD, "") == nil
 }
 
@@ -114,7 +114,7 @@ func (tk *takeover) checkOwner(ann *app) {
 			}
 		}
 		for _, name := range tk.thiefs {
-			if eve := tk.app(); tk.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: tk.user}) {
+			if eve := tk.app(); tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true, UserId: tk.user}) {
 				tk.t.Fatalf("the thief is back with %s", name)
 			}
 		}
@@ -134,7 +134,7 @@ func (tk *takeover) recover() *app {
 	if tk.IntN(4) > 0 {
 		ann = tk.stranger(1)
 	}
-	if !tk.enters(ann, tk.owners[0], &pb.FinishSignInRequest{TakeBack: true}) {
+	if !tk.enters(ann, tk.owners[0], &pb.FinishSignInRequest{Reclaim: true}) {
 		tk.t.Fatal("the owner does not get back in")
 	}
 	tk.trace = append(tk.trace, "the owner takes the account back")
@@ -144,7 +144,7 @@ func (tk *takeover) recover() *app {
 			eve := tk.devices[tk.IntN(len(tk.devices))]
 			tk.confirm(eve)
 			eve.try(&pb.RecognizeDeviceRequest{DeviceId: ann.claims().Device, Stranger: tk.IntN(2) == 0})
-			eve.try(&pb.StopTakeBackRequest{Proof: eve.proves(tk.thiefs[tk.IntN(len(tk.thiefs))])})
+			eve.try(&pb.StopReclaimRequest{Proof: eve.proves(tk.thiefs[tk.IntN(len(tk.thiefs))])})
 			eve.try(&pb.DeleteAccountRequest{UserId: tk.user})
 		}
 		tk.advance(time.Duration(tk.IntN(180)) * time.Minute)
@@ -162,14 +162,14 @@ func (tk *takeover) move() {
 	case n == 16:
 		what = "sets a password"
 		tk.confirm(eve)
-		err = eve.directly(&pb.KeepCredentialRequest{Proved: tk.password(pb.Credential_PASSWORD)})
+		err = eve.directly(&pb.StoreCredentialRequest{Proved: tk.password(pb.Credential_PASSWORD)})
 	case n > 16:
 		own := tk.thiefs[tk.IntN(len(tk.thiefs))]
 		what = "removes the first credential, takes back with " + name + " and adds " + own
 		tk.confirm(eve)
 		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
 		try(&pb.RemoveCredentialRequest{Id: 1})
-		tk.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: tk.user})
+		tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true, UserId: tk.user})
 		try(&pb.AddCredentialRequest{Proof: eve.proves(own)})
 	case n < 6:
 		what = "adds " + name
@@ -179,23 +179,23 @@ func (tk *takeover) move() {
 		all := tk.confirm(eve)
 		if len(all) > 0 {
 			c := all[tk.IntN(len(all))]
-			what = fmt.Sprint("removes ", c.Way, " ", c.Id)
+			what = fmt.Sprint("removes ", c.Method, " ", c.Id)
 			try(&pb.RemoveCredentialRequest{Id: c.Id})
 		}
 	case n < 10:
 		what = "sets a second password"
 		tk.confirm(eve)
-		err = eve.directly(&pb.KeepCredentialRequest{Proved: tk.password(pb.Credential_SECOND_PASSWORD)})
+		err = eve.directly(&pb.StoreCredentialRequest{Proved: tk.password(pb.Credential_SECOND_PASSWORD)})
 	case n < 11:
 		what = "signs all others out"
 		try(allOthers())
 	case n < 13:
 		what = "takes back with " + name
-		tk.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true, UserId: []string{"", tk.user}[tk.IntN(2)]})
+		tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true, UserId: []string{"", tk.user}[tk.IntN(2)]})
 	default:
 		if what, eve = "signs a new device in with "+name, tk.app(); n == 13 && tk.IntN(2) == 0 {
 			what, eve = "takes the account back from afar with "+name, tk.stranger(2+tk.IntN(9))
-			tk.enters(eve, name, &pb.FinishSignInRequest{TakeBack: true})
+			tk.enters(eve, name, &pb.FinishSignInRequest{Reclaim: true})
 		}
 		if tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}); eve.tokens.GetUserId() == tk.user {
 			tk.devices = append(tk.devices, eve)
@@ -224,7 +224,7 @@ func (tk *takeover) usesUpCodes(c *pb.Credential) {
 	rq, who := &request{Service: tk.Service, ctx: tk.t.Context()}, entity.Caller{Tenant: 1, Device: "thief"}
 	for range 200 {
 		id := tk.Uint64()
-		begun, err := call[*pb.BeginAttemptResponse](rq, who, &pb.BeginAttemptRequest{Name: c.Name, Id: id, Way: c.Way})
+		begun, err := call[*pb.BeginAttemptResponse](rq, who, &pb.BeginAttemptRequest{Name: c.Name, Id: id, Method: c.Method})
 		if err != nil {
 			return
 		}
@@ -235,9 +235,9 @@ func (tk *takeover) usesUpCodes(c *pb.Credential) {
 }
 
 // look returns what the server knows of an account.
-func (fx *fixture) look(user string) *pb.LookAtLoginResponse {
+func (fx *fixture) look(user string) *pb.GetLoginStateResponse {
 	who := entity.UserCaller(1, user, "observer")
-	resp, err := call[*pb.LookAtLoginResponse](&request{Service: fx.Service, ctx: fx.t.Context()}, who, &pb.LookAtLoginRequest{})
+	resp, err := call[*pb.GetLoginStateResponse](&request{Service: fx.Service, ctx: fx.t.Context()}, who, &pb.GetLoginStateRequest{})
 	must(fx.t, err)
 	return resp
 }
@@ -261,8 +261,8 @@ func (tk *takeover) confirm(eve *app) []*pb.CredentialItem {
 }
 
 // password is the thief's, as the gateway passes it on. Hashing it would take most of the time.
-func (tk *takeover) password(way pb.Credential_Way) *pb.Proved {
-	return &pb.Proved{Id: tk.Uint64(), Credential: &pb.Credential{Way: way, Name: fmt.Sprint("the thief's ", way)}}
+func (tk *takeover) password(way pb.Credential_Method) *pb.VerifiedProof {
+	return &pb.VerifiedProof{Id: tk.Uint64(), Credential: &pb.Credential{Method: way, Name: fmt.Sprint("the thief's ", way)}}
 }
 
 // enters reports whether a name gets a device into the owner's account. If it gets in nowhere, it stays where it is.

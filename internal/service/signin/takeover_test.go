@@ -40,7 +40,7 @@ func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
 		&pb.ClaimNameRequest{Username: "nobody_knows"},
 		&pb.DeleteAccountRequest{UserId: eve.tokens.UserId},
 		&pb.ExportRequest{},
-		&pb.SetIdleRequest{Days: 30},
+		&pb.SetIdleDaysRequest{Days: 30},
 		&pb.OpenCalendarRequest{},
 	} {
 		eve.refused(req, entity.Denied)
@@ -84,7 +84,7 @@ func TestTakeover_AccessTokenCannotPersistOrDelete(t *testing.T) {
 }
 
 func TestTakeover_WaitAppliesWithoutKnownDevices(t *testing.T) {
-	fx := newFixture(t, "device_life", 30*day)
+	fx := newFixture(t, "device_ttl", 30*day)
 	fx.app().signIn(annMail)
 	fx.advance(40 * day)
 	fx.stranger(1).signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
@@ -326,7 +326,7 @@ func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
 	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants[1]}
 	_, c, _ := rq.address(annMail)
-	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.HoldNameRequest{Name: c.Name}) // As if the tells were still on their way.
+	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.ClaimLoginNameRequest{Name: c.Name}) // As if the tells were still on their way.
 	must(t, err)
 	again.refused(with(again.code(annMail)), entity.Overloaded)
 }
@@ -361,7 +361,7 @@ func TestSignUp_BarsUnderageNumber(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fx := newFixture(t, "ask_age", true, "least_age", 13, "age_reports_to_freeze", 1)
+			fx := newFixture(t, "ask_age", true, "min_age", 13, "age_reports_to_freeze", 1)
 			kim, again := fx.app().signIn(annNumber), fx.app()
 			kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
 			leave(kim)
@@ -382,7 +382,7 @@ func TestPendingDevice_CannotExport(t *testing.T) {
 	for a, want := range map[*app]bool{ann: true, eve: false} {
 		rq := &request{Service: fx.Service, ctx: t.Context()}
 		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
-		if _, err := call[proto.Message](rq, who, &pb.TakeExportRequest{}); err == nil != want {
+		if _, err := call[proto.Message](rq, who, &pb.DownloadExportRequest{}); err == nil != want {
 			t.Errorf("the download: %v, want that it works: %v", err, want)
 		}
 	}

@@ -80,7 +80,7 @@ func (t ticketCodec) open(text string) *pb.Ticket {
 }
 
 // ticket returns a new ticket for the device of this request, and for its user if it has a token.
-func (rq *request) ticket(use pb.Ticket_Use, proves *pb.Proved, notes ...string) *pb.Ticket {
+func (rq *request) ticket(use pb.Ticket_Use, proves *pb.VerifiedProof, notes ...string) *pb.Ticket {
 	return &pb.Ticket{Use: use, Device: rq.bearer(use), Until: rq.Node.Now().Add(ticketTTLs[use]).Unix(), Proves: proves, Notes: notes}
 }
 
@@ -108,8 +108,8 @@ func (rq *request) redeem(text string, uses ...pb.Ticket_Use) (*pb.Ticket, error
 }
 
 // challenge returns what a new challenge will prove.
-func challenge(c *pb.Credential) *pb.Proved {
+func challenge(c *pb.Credential) *pb.VerifiedProof {
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // It never fails.
-	return &pb.Proved{Credential: c, Id: binary.BigEndian.Uint64(id[:])}
+	return &pb.VerifiedProof{Credential: c, Id: binary.BigEndian.Uint64(id[:])}
 }

@@ -14,7 +14,7 @@ import (
 	"kith/gateway/auth"
 )
 
-var accessTTL = policy.NewDuration("access_token_life", 15*time.Minute, policy.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
+var accessTTL = policy.NewDuration("access_token_ttl", 15*time.Minute, policy.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
 	About: "is how long the token of somebody who has signed in here is valid. Then their device gets the next one by itself. 15 min: so long a stolen one works, if nobody signs its device out."})
 
 // cookieTTL is the longest that browsers keep a cookie. Each refresh begins it again.

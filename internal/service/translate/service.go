@@ -148,7 +148,7 @@ type request struct {
 // Answer implements httpapi.Handler.
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
 	v := &request{Service: s, tenant: s.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
-	if req, ok := req.(*pb.TranslationOfferRequest); ok {
+	if req, ok := req.(*pb.TranslationCapabilitiesRequest); ok {
 		return v.offer(req), nil
 	}
 	if !from.MayRead {
@@ -169,9 +169,9 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	return nil, fmt.Errorf("nothing answers a %T", req)
 }
 
-func (v *request) offer(req *pb.TranslationOfferRequest) *pb.TranslationOfferResponse {
+func (v *request) offer(req *pb.TranslationCapabilitiesRequest) *pb.TranslationCapabilitiesResponse {
 	list := v.Register(v.caller.Tenant).List(req.Language)
-	resp := &pb.TranslationOfferResponse{Path: list.Path}
+	resp := &pb.TranslationCapabilitiesResponse{Path: list.Path}
 	for _, p := range list.Processors {
 		switch p.Id {
 		case processors.TranslatorID:

@@ -72,7 +72,7 @@ func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	case err != nil:
 		return nil, err
 	case !slices.Contains(targets, language):
-		return nil, entity.Errorf(entity.Invalid, "language must be one of those that Translations.Offer returns")
+		return nil, entity.Errorf(entity.Invalid, "language must be one of those that Translations.Capabilities returns")
 	case chars > maxChars:
 		return nil, entity.Errorf(entity.TooLarge, "a text of more than %d characters cannot be translated", maxChars)
 	case !strings.ContainsFunc(original.Text, unicode.IsLetter):

@@ -126,7 +126,7 @@ func contextOf(s *pb.WebhookSetting) *messageContext {
 	if s == nil {
 		return nil
 	}
-	out := &messageContext{Type: s.Type.String(), Under: s.Under, Post: s.Post}
+	out := &messageContext{Type: s.Type.String(), Under: s.ParentId, Post: s.Post}
 	if s.Readers != 0 {
 		out.Readers = s.Readers.String()
 	}

@@ -113,7 +113,7 @@ for (const dialect of dialects) {
     for (const d of [hers, his]) {
       const reacted = await d.hears(log, 'that bob reacted', (e) => e.type === 'Reacted');
       assert.deepEqual(reacted.body, { seq });
-      const now = await d.signalled('how many there are', isSignal('ReactionsNow', bob, log));
+      const now = await d.signalled('how many there are', isSignal('ReactionCountsChanged', bob, log));
       assert.deepEqual(now.body, { seq, counts });
     }
     const { messages } = await hers.call('Reactions.List', { conversation_id, seqs: [seq] });

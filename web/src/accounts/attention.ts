@@ -4,7 +4,7 @@
 
 import { installation, knock, renews, shelf } from '../api/door.ts';
 import { call, Refused } from '../api/link.ts';
-import type { CredentialItem, FormerItem, UnusualSignIn } from '../api/types.gen.ts';
+import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { go, toSettings } from '../route.ts';
 import { moment, t } from '../text/all.ts';
@@ -25,7 +25,7 @@ const accepted = 'kith-own-changes';
 export function attend() {
   const [returned, link] = [fromProvider(), linkIn(location.hash)];
   if (returned?.method === 'SignIn.Finish') takeBackWith({ proof: returned.proof }).catch(failed);
-  else if (returned?.method === 'Credentials.StopTakeBack') stopWith(returned.proof).catch(failed);
+  else if (returned?.method === 'Credentials.StopReclaim') stopWith(returned.proof).catch(failed);
   else if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
   else if (link) approve(link).catch(failed);
   else if (location.hash.startsWith(newcomer)) askName().catch(failed);
@@ -35,11 +35,11 @@ export function attend() {
     delete shelf[takenBack];
   } else
     void call('Credentials.List', {}).then(
-      ({ unusual = [], former, anchor, take_back, reset_at, new_number }) => {
+      ({ unusual = [], former, anchor, reclaim, reset_at, new_number }) => {
         // What the device has kept may be settled.
-        if (take_back) {
+        if (reclaim) {
           // To answer any other warning would not stop it.
-          if (!take_back.here && news(take_back.at)) waitsForTakeBack(take_back, anchor!);
+          if (!reclaim.here && news(reclaim.at)) waitsForTakeBack(reclaim, anchor!);
           return;
         }
         const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
@@ -112,7 +112,7 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   });
 }
 
-function warnOfFormer({ second_password, left_at, until }: FormerItem, anchor: CredentialItem) {
+function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem, anchor: CredentialItem) {
   const accept = () => {
     shelf[accepted] = `${left_at}`;
     closeSheet();

@@ -30,8 +30,8 @@ export const add = (request: AddCredentialRequest) =>
 /** confirmed does something as soon as this device may. */
 export const confirmed = (then: () => unknown) =>
   void Promise.all([knock('Credentials.List', {}), ways.value ?? askWays()])
-    .then(([{ confirmed: may, trusted_at, credentials = [], anchor, take_back }]) => {
-      if (take_back) return waitsForTakeBack(take_back, anchor!);
+    .then(([{ confirmed: may, trusted_at, credentials = [], anchor, reclaim }]) => {
+      if (reclaim) return waitsForTakeBack(reclaim, anchor!);
       if (trusted_at)
         return inSheet({
           title: say.newHere,

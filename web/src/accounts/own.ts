@@ -35,7 +35,7 @@ effect(() => {
       own.value.reset_at ||
       own.value.new_number ||
       own.value.former ||
-      own.value.take_back ||
+      own.value.reclaim ||
       asked) &&
     open.value
   )

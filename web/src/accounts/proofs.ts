@@ -3,16 +3,16 @@
 import { signal } from '@preact/signals';
 import { installation, knock } from '../api/door.ts';
 import { Refused } from '../api/link.ts';
-import type { FinishSignInRequest, Proof, SignInWaysResponse } from '../api/types.gen.ts';
+import type { FinishSignInRequest, Proof, SignInMethodsResponse } from '../api/types.gen.ts';
 import { language, t } from '../text/all.ts';
 import type { Show, Step } from './step.tsx';
 import { say } from './words.ts';
 
 /** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
-export const ways = signal<(SignInWaysResponse & { offline?: boolean }) | undefined>(undefined);
+export const ways = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);
 
 export const askWays = () =>
-  knock('SignIn.Ways', {}).then(
+  knock('SignIn.Methods', {}).then(
     (w) => {
       ways.value = w;
     },
@@ -106,7 +106,7 @@ export async function newPasskey(name: string): Promise<Proof> {
 
 const away = 'kith-provider';
 /** On a device that is signed in, SignIn.Finish takes the account back. */
-export type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopTakeBack';
+export type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopReclaim';
 
 /** toProvider leaves the page. fromProvider goes on when the person is back. */
 export async function toProvider(provider: string | undefined, method: Errand, choice?: FinishSignInRequest) {

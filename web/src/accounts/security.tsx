@@ -85,10 +85,10 @@ function Credentials() {
 }
 
 function Anchor() {
-  const { anchor, former, take_back } = own.value;
+  const { anchor, former, reclaim } = own.value;
   if (!anchor) return null;
-  const hint = take_back
-    ? say.takenBackAt(moment(take_back.at!))
+  const hint = reclaim
+    ? say.takenBackAt(moment(reclaim.at!))
     : former && (former.second_password ? say.unlocksUntil : say.formerUntil)(moment(former.until!));
   return (
     <>
@@ -96,7 +96,7 @@ function Anchor() {
       <Rows>
         <li>
           <Name name={nameOf(anchor)} hint={hint} />
-          {take_back ? (
+          {reclaim ? (
             <button class="button little" disabled={!open.value} onClick={() => stopTakeBack(anchor).catch(failed)}>
               {say.stop}
               <span class="sr"> {say.takeBack}</span>

@@ -2,7 +2,7 @@
 
 import { installation, knock, take } from '../api/door.ts';
 import { Refused } from '../api/link.ts';
-import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, TakeBackItem } from '../api/types.gen.ts';
+import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimItem } from '../api/types.gen.ts';
 import { closeSheet } from '../look/sheet.tsx';
 import { me } from '../store/state.ts';
 import { moment, t } from '../text/all.ts';
@@ -26,7 +26,7 @@ export const takeBack = (anchor: CredentialItem) =>
 export async function takeBackWith(request: FinishSignInRequest): Promise<void> {
   const { tokens, second_factor } = await knock('SignIn.Finish', {
     ...request,
-    take_back: true,
+    reclaim: true,
     user_id: me.value,
     installation: installation(),
     cookie: true,
@@ -50,8 +50,8 @@ function askSecond({ ticket, hint, recovery }: SecondFactor) {
 
 /** sayTakenBack says how far this device has got. */
 export async function sayTakenBack() {
-  const { take_back, anchor, credentials = [] } = await knock('Credentials.List', {});
-  if (take_back) return waitsForTakeBack(take_back, anchor!);
+  const { reclaim, anchor, credentials = [] } = await knock('Credentials.List', {});
+  if (reclaim) return waitsForTakeBack(reclaim, anchor!);
   const next = credentials.some((c) => c.way === 'SECOND_PASSWORD') ? say.secondStays : say.addSecond;
   return inSheet({ title: say.takenBack, says: `${say.takenBackSays} ${next}`, others: [[t.understood, closeSheet]] });
 }
@@ -69,7 +69,7 @@ export function inWords(no: Refused): never {
 }
 
 /** waitsForTakeBack says what is about to happen. On another device than the one that has asked, it is a warning. */
-export function waitsForTakeBack({ at, here }: TakeBackItem, anchor: CredentialItem) {
+export function waitsForTakeBack({ at, here }: ReclaimItem, anchor: CredentialItem) {
   if (here)
     return inSheet({
       title: say.takeBackWaits,
@@ -87,10 +87,10 @@ export function waitsForTakeBack({ at, here }: TakeBackItem, anchor: CredentialI
   });
 }
 
-export const stopTakeBack = (anchor: CredentialItem) => prove(anchor, 'Credentials.StopTakeBack', stopWith);
+export const stopTakeBack = (anchor: CredentialItem) => prove(anchor, 'Credentials.StopReclaim', stopWith);
 
 export const stopWith = (proof: Proof) =>
-  knock('Credentials.StopTakeBack', { proof, installation: installation() })
+  knock('Credentials.StopReclaim', { proof, installation: installation() })
     .catch(inWords)
     .then(() =>
       inSheet({ title: say.takeBackStopped, says: say.takeBackStoppedSays, others: [[t.understood, closeSheet]] }),

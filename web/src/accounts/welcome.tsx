@@ -67,7 +67,7 @@ function first(title: string, says: string): Step {
 }
 
 function takeBack() {
-  const choice = { take_back: true };
+  const choice = { reclaim: true };
   show({
     title: say.takeBack,
     says: `${say.useOldest} ${say.secureFirst}\n\n${say.takeBackSays}`,
@@ -142,10 +142,10 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     installation: installation(),
     cookie: true,
   }).catch((no: Refused) => {
-    if (request.take_back) inWords(no);
+    if (request.reclaim) inWords(no);
     throw no;
   });
-  if (tokens && request.take_back) location.replace((shelf[takenBack] = takenBack));
+  if (tokens && request.reclaim) location.replace((shelf[takenBack] = takenBack));
   if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
   if (tokens) signedIn.value = take(tokens);
   else if (former) {
@@ -154,7 +154,7 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     const each = accounts.map(
       ({ added_at }): Button => [
         several ? say.takeBackAccount(moment(added_at!)) : say.takeBack,
-        () => again({ take_back: true, added_at }),
+        () => again({ reclaim: true, added_at }),
       ],
     );
     show({
@@ -180,11 +180,11 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
 }
 
 function second(
-  { ticket, hint, recovery, passkey, take_back }: SecondFactor,
+  { ticket, hint, recovery, passkey, reclaim }: SecondFactor,
   first: FinishSignInRequest,
   again: (choice: FinishSignInRequest) => unknown,
 ) {
-  const use = (proof: Proof) => finish({ ticket, proof, take_back: first.take_back });
+  const use = (proof: Proof) => finish({ ticket, proof, reclaim: first.reclaim });
   const reset = async () => {
     const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
     show({
@@ -196,10 +196,10 @@ function second(
   const forgotten = () =>
     show({
       title: say.forgotten,
-      says: first.take_back ? say.noResetToTakeBack : say.forgottenSays,
+      says: first.reclaim ? say.noResetToTakeBack : say.forgottenSays,
       others: [
         recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)],
-        !first.take_back && [say.reset, reset],
+        !first.reclaim && [say.reset, reset],
         back(),
       ],
     });
@@ -207,7 +207,7 @@ function second(
     show({
       title: say.notMyLock,
       says: `${say.lockSays}\n\n${say.takeBackSays}`,
-      others: [[say.takeBack, () => again({ take_back: true })], back()],
+      others: [[say.takeBack, () => again({ reclaim: true })], back()],
     });
   show({
     title: say.enterSecond,
@@ -217,7 +217,7 @@ function second(
     others: [
       passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())],
       [say.forgotten, forgotten, 'plain'],
-      take_back && [say.notMyLock, notMine, 'plain'],
+      reclaim && [say.notMyLock, notMine, 'plain'],
       back(),
     ],
   });

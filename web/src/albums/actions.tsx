@@ -183,7 +183,7 @@ function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
     </button>
   );
   const plead = () =>
-    void post('Albums.Plead', which).then(({ plea }) => {
+    void post('Albums.RequestRemoval', which).then(({ plea }) => {
       refusal.value = plea?.hidden ? say.hiddenNow : say.outcomes.WAITING;
     }, quietly);
   return (

@@ -1,7 +1,7 @@
 // An album in its post: a few pictures in a list of posts, and all of them when the post is open.
 
 import { call } from '../api/link.ts';
-import type { AlbumItemView, OwnPlea, PostItem } from '../api/types.gen.ts';
+import type { AlbumItemView, OwnRemovalRequest, PostItem } from '../api/types.gen.ts';
 import { askFor } from '../files/offer.ts';
 import { howFar } from '../files/parts.tsx';
 import { cancel } from '../files/send.ts';
@@ -137,7 +137,7 @@ function Whole({ album }: { album: Album }) {
 function Pleas({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
   const answer =
-    (method: 'Albums.Remove' | 'Albums.Keep', { id }: AlbumItemView) =>
+    (method: 'Albums.Remove' | 'Albums.DeclineRemoval', { id }: AlbumItemView) =>
     () =>
       void post(method, { conversation_id, seq, item_id: id! });
   return (
@@ -145,12 +145,12 @@ function Pleas({ album }: { album: Album }) {
       {useItems(album, true).list?.items.map((one) => (
         <div key={one.id} class="notice warn plea" role="group" aria-label={say.pleaded(1)}>
           <Picture album={album} of={one} />
-          <p>{one.hidden ? say.hiddenUntil(ahead(one.pleaded_until!)) : say.stillShown}</p>
+          <p>{one.hidden ? say.hiddenUntil(ahead(one.removal_deadline!)) : say.stillShown}</p>
           <p class="acts">
             <button class="button little main" onClick={answer('Albums.Remove', one)}>
               {say.remove}
             </button>
-            <button class="button little" onClick={answer('Albums.Keep', one)}>
+            <button class="button little" onClick={answer('Albums.DeclineRemoval', one)}>
               {say.keep}
             </button>
           </p>
@@ -160,7 +160,7 @@ function Pleas({ album }: { album: Album }) {
   );
 }
 
-function Outcome({ plea: { state = 'WAITING', hidden, at } }: { plea: OwnPlea }) {
+function Outcome({ plea: { state = 'WAITING', hidden, at } }: { plea: OwnRemovalRequest }) {
   const icon = ({ WAITING: 'clock', REMOVED: 'check', LAPSED: 'check', KEPT: 'eye', UNANSWERED: 'eye' } as const)[
     state
   ];

@@ -42,8 +42,8 @@ export interface Methods {
   'Accessories.List': [ListAccessoriesRequest, ListAccessoriesResponse];
   /** Export asks for a copy. While there is one, it changes nothing. */
   'Accounts.Export': [ExportRequest, ExportResponse];
-  /** Exported returns the copy that the caller has asked for. */
-  'Accounts.Exported': [ExportedRequest, ExportedResponse];
+  /** GetExport returns the copy that the caller has asked for. */
+  'Accounts.GetExport': [GetExportRequest, GetExportResponse];
   /**
    * StopExport takes back the request for a copy. A download in progress ends, and its file cannot
    * be opened. A device that waits after an unusual sign-in may do this, too: it may be all that the owner has.
@@ -51,18 +51,18 @@ export interface Methods {
   'Accounts.StopExport': [StopExportRequest, StopExportResponse];
   /**
    * Delete erases the caller. Some servers wait for some days before they do it (policy key
-   * account_delete_delay). Until then the caller can only use Keep, which takes it back.
+   * account_delete_delay). Until then the caller can only use CancelDelete, which takes it back.
    * Afterwards nobody can.
    */
   'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
-  /** Deletion returns what Delete does on this server. */
-  'Accounts.Deletion': [DeletionRequest, DeletionResponse];
-  /** Keep takes back Delete. */
-  'Accounts.Keep': [KeepAccountRequest, KeepAccountResponse];
+  /** DeletionPolicy returns what Delete does on this server. */
+  'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
+  /** CancelDelete takes back Delete. */
+  'Accounts.CancelDelete': [CancelAccountDeletionRequest, CancelAccountDeletionResponse];
   /** Get returns the settings of the caller's account. */
   'Accounts.Get': [GetAccountRequest, GetAccountResponse];
-  /** SetIdle sets after how many days without use the caller's account is deleted, as with Delete. */
-  'Accounts.SetIdle': [SetIdleRequest, SetIdleResponse];
+  /** SetIdleDays sets after how many days without use the caller's account is deleted, as with Delete. */
+  'Accounts.SetIdleDays': [SetIdleDaysRequest, SetIdleDaysResponse];
   /**
    * Declare stores the age band of the caller. A second call with another date is refused: a
    * mistake is corrected with Correct, or by the app's own accounts, with the claim.
@@ -75,8 +75,8 @@ export interface Methods {
    * the caller does not learn what comes of it. A second report about the same person replaces the first.
    */
   'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
-  /** Doubted returns a page of the people who were reported, and about whom nobody has decided. */
-  'Ages.Doubted': [ListDoubtedRequest, ListDoubtedResponse];
+  /** ListReported returns a page of the people who were reported, and about whom nobody has decided. */
+  'Ages.ListReported': [ListAgeReportedRequest, ListAgeReportedResponse];
   /** Reports returns what is known and said about the age of a person. */
   'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
   /**
@@ -108,18 +108,18 @@ export interface Methods {
   /** Remove deletes an item. Whoever has added it may, also after they have left, and so may the album's maker and moderators. */
   'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * Plead says "I am in this picture, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
-   * moderators get a notice that names nobody, and answer with Remove or Keep; then the caller gets a notice. Meanwhile the
+   * RequestRemoval says "I am in this picture, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
+   * moderators get a notice that names nobody, and answer with Remove or DeclineRemoval; then the caller gets a notice. Meanwhile the
    * item is hidden, and without an answer it is removed. But pleas hide at most a quarter of an album, of what one
    * person has added a quarter or five items, and those of one person five items: further ones only wait for an answer.
    */
-  'Albums.Plead': [PleadRequest, PleadResponse];
-  /** Keep declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
-  'Albums.Keep': [KeepAlbumItemRequest, KeepAlbumItemResponse];
+  'Albums.RequestRemoval': [RequestRemovalRequest, RequestRemovalResponse];
+  /** DeclineRemoval declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
+  'Albums.DeclineRemoval': [DeclineRemovalRequest, DeclineRemovalResponse];
   /** List returns the assistants, and how many questions the caller has left. */
   'Assistants.List': [ListAssistantsRequest, ListAssistantsResponse];
-  /** Answering returns the answers of a conversation that have not ended. */
-  'Assistants.Answering': [AnsweringRequest, AnsweringResponse];
+  /** OpenAnswers returns the answers of a conversation that have not ended. */
+  'Assistants.OpenAnswers': [OpenAnswersRequest, OpenAnswersResponse];
   /** Text returns the text so far of an answer that has not ended, or the whole text of one that is longer than its message. */
   'Assistants.Text': [AnswerTextRequest, AnswerTextResponse];
   /**
@@ -141,10 +141,10 @@ export interface Methods {
   'Assistants.Revoke': [RevokeGrantRequest, RevokeGrantResponse];
   /** Grants returns the caller's grants, the latest first. */
   'Assistants.Grants': [ListGrantsRequest, ListGrantsResponse];
-  /** Uses returns the record of the caller's questions, the latest first. */
-  'Assistants.Uses': [ListUsesRequest, ListUsesResponse];
+  /** Usage returns the record of the caller's questions, the latest first. */
+  'Assistants.Usage': [ListUsageRequest, ListUsageResponse];
   /** Audit returns the same record to a server key. The person's security log says that it was read. */
-  'Assistants.Audit': [AuditUsesRequest, ListUsesResponse];
+  'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
   /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
   /** Get returns the state of a user's account. */
@@ -166,8 +166,8 @@ export interface Methods {
   'Favourites.Set': [SetFavouriteRequest, SetFavouriteResponse];
   /** List returns all of the caller's favourites, the latest first. */
   'Favourites.List': [ListFavouritesRequest, ListFavouritesResponse];
-  /** Note records that the caller has opened a post or a tribe, unless they have paused that. It replaces the oldest record if there are too many. */
-  'Browsing.Note': [NoteBrowsedRequest, NoteBrowsedResponse];
+  /** Record records that the caller has opened a post or a tribe, unless they have paused that. It replaces the oldest record if there are too many. */
+  'Browsing.Record': [RecordBrowsingRequest, RecordBrowsingResponse];
   /** List returns all of the caller's records, the latest first. */
   'Browsing.List': [ListBrowsedRequest, ListBrowsedResponse];
   /** Pause stops the recording, or lets it go on. */
@@ -250,8 +250,8 @@ export interface Methods {
   'Marks.Set': [SetMarkRequest, SetMarkResponse];
   /** Get returns the cards of people. Those who do not exist are left out. */
   'People.Get': [GetPeopleRequest, GetPeopleResponse];
-  /** Look returns the caller's own card as somebody else gets it. */
-  'People.Look': [LookRequest, LookResponse];
+  /** Preview returns the caller's own card as somebody else gets it. */
+  'People.Preview': [PreviewPersonRequest, PreviewPersonResponse];
   /** MarkRead marks all messages up to a seq as read by the caller. */
   'Receipts.MarkRead': [MarkReadRequest, MarkReadResponse];
   /** MarkDelivered marks all messages up to a seq as delivered to a device of the caller. */
@@ -359,12 +359,12 @@ export interface Methods {
    */
   'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
-   * People lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
+   * Attendees lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
    * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
    */
-  'Meetups.People': [MeetupPeopleRequest, MeetupPeopleResponse];
-  /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again until it is undone. Only the organiser may do this. */
-  'Meetups.TurnAway': [TurnAwayRequest, TurnAwayResponse];
+  'Meetups.Attendees': [MeetupAttendeesRequest, MeetupAttendeesResponse];
+  /** RemoveAttendee takes somebody's seat or their place on the waiting list, and they cannot answer for this date again until it is undone. Only the organiser may do this. */
+  'Meetups.RemoveAttendee': [RemoveAttendeeRequest, RemoveAttendeeResponse];
   /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
   'Meetups.CheckIn': [CheckInRequest, CheckInResponse];
   /** Download returns dates of a meetup as an iCalendar file. It is a copy: to follow changes, use Calendars. */
@@ -467,8 +467,8 @@ export interface Methods {
    * chosen before, and deletes all questions and answers.
    */
   'Friends.SetRules': [SetFriendRulesRequest, SetFriendRulesResponse];
-  /** Ask sends a request to somebody. If they have sent one to the caller, it is accepted instead. */
-  'Friends.Ask': [AskFriendRequest, AskFriendResponse];
+  /** SendRequest sends a request to somebody. If they have sent one to the caller, it is accepted instead. */
+  'Friends.SendRequest': [SendFriendRequest, SendFriendResponse];
   /** Accept accepts a person's request, which makes them and the caller friends. */
   'Friends.Accept': [AcceptFriendRequest, AcceptFriendResponse];
   /** Decline deletes a request. Until it would have ended, the same person cannot send another. */
@@ -639,10 +639,10 @@ export interface Methods {
   /** Stop ends the caller's live location, from any of their devices. */
   'Live.Stop': [StopLiveRequest, StopLiveResponse];
   /**
-   * Now returns the live locations of a conversation. A message that is not among them has ended. Signals may be
+   * List returns the live locations of a conversation. A message that is not among them has ended. Signals may be
    * lost, so call it after each connection, and each minute while a live location is on the screen.
    */
-  'Live.Now': [LiveNowRequest, LiveNowResponse];
+  'Live.List': [ListLiveRequest, ListLiveResponse];
   /** Own returns where the caller shares a live location. */
   'Live.Own': [OwnLiveRequest, OwnLiveResponse];
   /**
@@ -764,8 +764,8 @@ export interface Methods {
   'Privacy.Get': [GetPrivacyRequest, GetPrivacyResponse];
   /** Set chooses the audience of an act. Exceptions stay. */
   'Privacy.Set': [SetPrivacyRequest, SetPrivacyResponse];
-  /** Except allows or refuses an act to single people, whatever its audience is. */
-  'Privacy.Except': [ExceptPrivacyRequest, ExceptPrivacyResponse];
+  /** SetException allows or refuses an act to single people, whatever its audience is. */
+  'Privacy.SetException': [SetPrivacyExceptionRequest, SetPrivacyExceptionResponse];
   /** Exceptions lists the exceptions for an act. */
   'Privacy.Exceptions': [PrivacyExceptionsRequest, PrivacyExceptionsResponse];
   /** Explain says what a person may see and do now, and which rule decides it. */
@@ -814,12 +814,12 @@ export interface Methods {
    */
   'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
   /**
-   * SetEverything decides whether the caller is notified of all messages of a large conversation. By default,
+   * SetNotifyAll decides whether the caller is notified of all messages of a large conversation. By default,
    * only those that mention them are pushed there.
    */
-  'Push.SetEverything': [SetPushEverythingRequest, SetPushEverythingResponse];
-  /** GetEverything returns what the caller has chosen with SetEverything. */
-  'Push.GetEverything': [GetPushEverythingRequest, GetPushEverythingResponse];
+  'Push.SetNotifyAll': [SetNotifyAllRequest, SetNotifyAllResponse];
+  /** GetNotifyAll returns what the caller has chosen with SetNotifyAll. */
+  'Push.GetNotifyAll': [GetNotifyAllRequest, GetNotifyAllResponse];
   /** React sets the caller's reactions to a message. In a tribe there is no event about it. */
   'Reactions.React': [ReactRequest, ReactResponse];
   /** List returns the number of reactions to messages, and the caller's own reactions. */
@@ -852,29 +852,29 @@ export interface Methods {
   /** Own lists the rooms of which the caller is the owner or an admin. */
   'Rooms.Own': [OwnRoomsRequest, OwnRoomsResponse];
   /**
-   * Say sends a text or a custom message to those who are in the room. The caller has to be there, unless it is a server key.
+   * Send sends a text or a custom message to those who are in the room. The caller has to be there, unless it is a server key.
    * There is no request id, because that would be stored: a call that is repeated is heard twice. It is refused as exhausted
    * beyond the policy's speaker_messages_per_minute and room_messages_per_second.
    */
-  'Rooms.Say': [SayRequest, SayResponse];
+  'Rooms.Send': [SendToRoomRequest, SendToRoomResponse];
   /**
    * People lists who is in the room to somebody who is there, in the order in which they came. Those who hide from their
    * acquaintances that they are online are left out, as are minors for strangers. So a page may be short, or empty.
    */
   'Rooms.People': [RoomPeopleRequest, RoomPeopleResponse];
   /**
-   * SetStanding mutes or bans somebody, puts them on the allow-list, offers them to be an admin or the owner, or takes that back.
+   * SetStatus mutes or bans somebody, puts them on the allow-list, offers them to be an admin or the owner, or takes that back.
    * Only admins may do this, and only the owner where an admin is concerned; admins may step down. Only somebody whom People
    * shows is asked to be an admin, and only an admin to be the owner. A server key appoints them without asking. Who is banned is out at once.
    */
-  'Rooms.SetStanding': [SetRoomStandingRequest, SetRoomStandingResponse];
+  'Rooms.SetStatus': [SetRoomStatusRequest, SetRoomStatusResponse];
   /**
-   * Answer accepts or declines the role that the caller was offered. An offer ends when the person's standing is set, and when
+   * AnswerOffer accepts or declines the role that the caller was offered. An offer ends when the person's standing is set, and when
    * the room gets another owner. A block between the owner and an admin ends the role of the admin.
    */
-  'Rooms.Answer': [AnswerRoomOfferRequest, AnswerRoomOfferResponse];
-  /** Standings lists everybody who has a standing. Only admins may call it. */
-  'Rooms.Standings': [RoomStandingsRequest, RoomStandingsResponse];
+  'Rooms.AnswerOffer': [AnswerRoomOfferRequest, AnswerRoomOfferResponse];
+  /** Statuses lists everybody who has a standing. Only admins may call it. */
+  'Rooms.Statuses': [RoomStatusesRequest, RoomStatusesResponse];
   /** SetAttribute stores a value for apps, such as the address of a stream. Only admins may do this. A room has at most 100. */
   'Rooms.SetAttribute': [SetRoomAttributeRequest, SetRoomAttributeResponse];
   /** Attributes lists the attributes in the order of their keys, to somebody who may enter. */
@@ -902,8 +902,8 @@ export interface Methods {
   'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
   /** ForgetFrequent takes one dialog out of that list: only later messages to it count. */
   'Search.ForgetFrequent': [ForgetFrequentRequest, ForgetFrequentResponse];
-  /** Ways returns how people can sign in here. It is empty if they cannot. */
-  'SignIn.Ways': [SignInWaysRequest, SignInWaysResponse];
+  /** Methods returns how people can sign in here. It is empty if they cannot. */
+  'SignIn.Methods': [SignInMethodsRequest, SignInMethodsResponse];
   /**
    * SendCode sends six digits to a mail address or a phone number. The reply is the same whether
    * there is an account or not.
@@ -966,10 +966,10 @@ export interface Methods {
   /** StopNewNumber stops the wait after which a new phone number replaces the old one. */
   'Credentials.StopNewNumber': [StopNewNumberRequest, StopNewNumberResponse];
   /**
-   * StopTakeBack is for whoever has not asked to take their account back. It needs a proof of the anchor, and
+   * StopReclaim is for whoever has not asked to take their account back. It needs a proof of the anchor, and
    * signs out the other devices that wait. A server key needs no proof, and signs nobody out.
    */
-  'Credentials.StopTakeBack': [StopTakeBackRequest, StopTakeBackResponse];
+  'Credentials.StopReclaim': [StopReclaimRequest, StopReclaimResponse];
   /** Log returns what has happened to the account, the latest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
   /** Get returns the texts that people accept on this server. */
@@ -997,8 +997,8 @@ export interface Methods {
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
   /** Scheduled lists the scheduled messages of the caller. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
-  /** Offer says who translates and who transcribes for this server, and into which languages. */
-  'Translations.Offer': [TranslationOfferRequest, TranslationOfferResponse];
+  /** Capabilities says who translates and who transcribes for this server, and into which languages. */
+  'Translations.Capabilities': [TranslationCapabilitiesRequest, TranslationCapabilitiesResponse];
   /**
    * Translate returns the text or the caption of a message or a post in another language. To translate a whole chat, call it
    * for each message when it comes into view. Show the result as plain text: a machine has written it.
@@ -1034,10 +1034,10 @@ export interface Methods {
   /** Restore takes back Dissolve during the days of grace. Only the owner may do this. */
   'Tribes.Restore': [RestoreTribeRequest, RestoreTribeResponse];
   /**
-   * Records lists who has joined and left, the latest first. Everybody may list their own, and
+   * MembershipLog lists who has joined and left, the latest first. Everybody may list their own, and
    * whoever has the right SEE_LOG those of all.
    */
-  'Tribes.Records': [TribeRecordsRequest, TribeRecordsResponse];
+  'Tribes.MembershipLog': [MembershipLogRequest, MembershipLogResponse];
   /**
    * CreateGroup creates a group that belongs to a tribe, and whose owner is the caller. They need the right SEND in the
    * tribe. Only its members can be in the group, and what it denies them is denied there, too.
@@ -1078,21 +1078,21 @@ export type Query =
   | 'Messages.Limits'
   | 'Messages.History'
   | 'Accessories.List'
-  | 'Accounts.Exported'
-  | 'Accounts.Deletion'
+  | 'Accounts.GetExport'
+  | 'Accounts.DeletionPolicy'
   | 'Accounts.Get'
   | 'Ages.Get'
-  | 'Ages.Doubted'
+  | 'Ages.ListReported'
   | 'Ages.Reports'
   | 'Albums.List'
   | 'Albums.Get'
   | 'Albums.Items'
   | 'Assistants.List'
-  | 'Assistants.Answering'
+  | 'Assistants.OpenAnswers'
   | 'Assistants.Text'
   | 'Assistants.Receipt'
   | 'Assistants.Grants'
-  | 'Assistants.Uses'
+  | 'Assistants.Usage'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
@@ -1106,7 +1106,7 @@ export type Query =
   | 'Devices.List'
   | 'Devices.Requirements'
   | 'People.Get'
-  | 'People.Look'
+  | 'People.Preview'
   | 'Receipts.Readers'
   | 'Receipts.Sharing'
   | 'Dialogs.List'
@@ -1115,7 +1115,7 @@ export type Query =
   | 'Meetups.Get'
   | 'Meetups.List'
   | 'Meetups.Mine'
-  | 'Meetups.People'
+  | 'Meetups.Attendees'
   | 'Meetups.Download'
   | 'Calendars.List'
   | 'Posts.List'
@@ -1143,7 +1143,7 @@ export type Query =
   | 'Groups.AdminLog'
   | 'Guardians.Show'
   | 'Guardians.List'
-  | 'Live.Now'
+  | 'Live.List'
   | 'Live.Own'
   | 'Interests.Get'
   | 'Nearby.State'
@@ -1164,32 +1164,32 @@ export type Query =
   | 'Privacy.Blocked'
   | 'Profiles.Find'
   | 'Push.Get'
-  | 'Push.GetEverything'
+  | 'Push.GetNotifyAll'
   | 'Reactions.List'
   | 'Reactions.Actors'
   | 'Reminders.List'
   | 'Rooms.Get'
   | 'Rooms.Own'
   | 'Rooms.People'
-  | 'Rooms.Standings'
+  | 'Rooms.Statuses'
   | 'Rooms.Attributes'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
   | 'Search.Members'
   | 'Search.Frequent'
-  | 'SignIn.Ways'
+  | 'SignIn.Methods'
   | 'Credentials.List'
   | 'Credentials.ShowLink'
   | 'Credentials.Log'
   | 'Terms.Get'
   | 'Timers.AutoDelete'
   | 'Timers.Scheduled'
-  | 'Translations.Offer'
+  | 'Translations.Capabilities'
   | 'Processors.List'
   | 'Tribes.Get'
   | 'Tribes.List'
-  | 'Tribes.Records'
+  | 'Tribes.MembershipLog'
   | 'Tribes.Groups'
   | 'Reports.List'
   | 'Reports.Waiting'
@@ -1202,21 +1202,21 @@ export interface Events {
   BecameLarge: BecameLarge;
   Hole: Hole;
   Unreadable: Unreadable;
-  Veiled: Veiled;
+  Stub: Stub;
   MessageSent: MessageSent;
   MessageEdited: MessageEdited;
   MessageRevoked: MessageRevoked;
   MessagesExpired: MessagesExpired;
   AccessoriesChanged: AccessoriesChanged;
-  ExportAsked: ExportAsked;
+  ExportRequested: ExportRequested;
   ExportStopped: ExportStopped;
-  ExportTaken: ExportTaken;
+  ExportDownloaded: ExportDownloaded;
   AccountErased: AccountErased;
   AccountIdle: AccountIdle;
   AgeChanged: AgeChanged;
   AlbumChanged: AlbumChanged;
-  AnswerAwaited: AnswerAwaited;
-  AnswerPiece: AnswerPiece;
+  AnswerPending: AnswerPending;
+  AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
   FavouritesChanged: FavouritesChanged;
@@ -1250,7 +1250,7 @@ export interface Events {
   CalendarsChanged: CalendarsChanged;
   PostChanged: PostChanged;
   EncountersChanged: EncountersChanged;
-  FileHeld: FileHeld;
+  FileQuarantined: FileQuarantined;
   ObjectDiscarded: ObjectDiscarded;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
@@ -1295,14 +1295,14 @@ export interface Events {
   PushDue: PushDue;
   PushGivenUp: PushGivenUp;
   Reacted: Reacted;
-  ReactionsNow: ReactionsNow;
+  ReactionCountsChanged: ReactionCountsChanged;
   RemindersChanged: RemindersChanged;
   ReminderDue: ReminderDue;
-  RoomSaid: RoomSaid;
-  RoomCrowd: RoomCrowd;
+  RoomMessage: RoomMessage;
+  RoomOccupancy: RoomOccupancy;
   RoomChanged: RoomChanged;
   RoomAttributeSet: RoomAttributeSet;
-  RoomStandingChanged: RoomStandingChanged;
+  RoomStatusChanged: RoomStatusChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   TermsAccepted: TermsAccepted;
@@ -1323,7 +1323,7 @@ export interface Events {
 /** Signals are pushed and never stored. They may be lost. */
 export type Signal =
   | 'AccessChanged'
-  | 'AnswerPiece'
+  | 'AnswerChunk'
   | 'Commented'
   | 'ReadMoved'
   | 'DeliveredMoved'
@@ -1334,12 +1334,12 @@ export type Signal =
   | 'LiveMoved'
   | 'CameNear'
   | 'LiveEnded'
-  | 'ReactionsNow'
-  | 'RoomSaid'
-  | 'RoomCrowd'
+  | 'ReactionCountsChanged'
+  | 'RoomMessage'
+  | 'RoomOccupancy'
   | 'RoomChanged'
   | 'RoomAttributeSet'
-  | 'RoomStandingChanged'
+  | 'RoomStatusChanged'
   | 'ScheduledChanged'
   | 'TribeGroupsChanged'
   | 'ReportsChanged'
@@ -1413,8 +1413,8 @@ export type RightKind =
   /** Messages, or posts. The next six are of no use without it, except in comments. */
   | 'SEND'
   /** Also stickers. */
-  | 'SEND_PICTURES'
-  | 'SEND_FILMS'
+  | 'SEND_IMAGES'
+  | 'SEND_VIDEOS'
   | 'SEND_VOICE'
   | 'SEND_FILES'
   | 'SEND_POLLS'
@@ -1444,7 +1444,7 @@ export type RightKind =
    * Announce meetups. It is of no use without SEND.
    */
   | 'ORGANISE'
-  /** It is of no use without SEND_PICTURES or SEND_FILMS. */
+  /** It is of no use without SEND_IMAGES or SEND_VIDEOS. */
   | 'ADD_TO_ALBUMS';
 
 /** A CustomRole gives rights to the members who have it, or takes them away. */
@@ -1534,7 +1534,7 @@ export interface Permissions {
   /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
   pin?: Role;
   /**
-   * Rights from SEND_PICTURES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
+   * Rights from SEND_IMAGES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
    * In a change, an empty list leaves them as they are.
    */
   withheld?: RightKind[];
@@ -1553,10 +1553,10 @@ export interface Hole {
 export type Unreadable = Record<string, never>;
 
 /**
- * Veiled is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
+ * Stub is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
  * Ask for the event: Posts.Get and Messages.History return it if it is for you.
  */
-export type Veiled = Record<string, never>;
+export type Stub = Record<string, never>;
 
 export interface SendRequest {
   conversation_id: number;
@@ -1856,7 +1856,7 @@ export interface Location {
 }
 
 /**
- * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.Now says
+ * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.List says
  * whether it goes on. It cannot be forwarded, edited or scheduled.
  */
 export interface LiveLocation {
@@ -1887,7 +1887,7 @@ export interface Forwarded {
   /** Time when the original was sent, in Unix milliseconds. */
   at?: number;
   /** The original deletes itself, and the copy goes with it. */
-  fleeting?: boolean;
+  ephemeral?: boolean;
 }
 
 /**
@@ -1955,9 +1955,9 @@ export type GeneratedEnding =
   /** A grant or the consent was taken back meanwhile, or the timer under which it was asked. */
   | 'WITHDRAWN'
   /** The person has not agreed to the purpose "assistants". */
-  | 'NOT_AGREED'
+  | 'NO_CONSENT'
   /** They have used up their questions for now. */
-  | 'NONE_LEFT'
+  | 'QUOTA_EXCEEDED'
   /** Too many of their questions are open. */
   | 'BUSY'
   /** They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know. */
@@ -2008,7 +2008,7 @@ export interface MessagesExpired {
   through?: number;
 }
 
-export type AdminActWhat =
+export type AdminLogEntryWhat =
   | 'WHAT_UNSPECIFIED'
   /** how. Not in a channel, like LEFT: its subscribers stay anonymous. */
   | 'JOINED'
@@ -2058,9 +2058,9 @@ export type AdminActWhat =
   /** seq: of the album. */
   | 'ALBUM_ITEM_REMOVED';
 
-/** An AdminAct is an entry of the admin log. */
-export interface AdminAct {
-  what?: AdminActWhat;
+/** An AdminLogEntry is an entry of the admin log. */
+export interface AdminLogEntry {
+  what?: AdminLogEntryWhat;
   /** Unix milliseconds. */
   at?: number;
   /** User id of whoever did it. Empty: the server, the app, or somebody who was erased. */
@@ -2100,7 +2100,7 @@ export interface Quote {
   /** A model has written them. */
   generated?: boolean;
   /** Only for a comment, whose conversation is a thread: the id of the tribe or the page, and the seq of the post. */
-  under?: number;
+  parent_id?: number;
   post?: number;
 }
 
@@ -2173,13 +2173,13 @@ export interface ExportResponse {
   times?: ExportTimes;
 }
 
-export type ExportedRequest = Record<string, never>;
+export type GetExportRequest = Record<string, never>;
 
-export interface ExportedResponse {
+export interface GetExportResponse {
   /** Absent: there is no copy to wait for or to download. */
   times?: ExportTimes;
   /** When the caller can ask for the next copy, in Unix milliseconds; 0: now. */
-  again_at?: number;
+  next_allowed_at?: number;
   /** When the operator of the server last took a copy, in Unix milliseconds; 0: not lately. */
   operator_at?: number;
 }
@@ -2199,10 +2199,10 @@ export interface StopExportRequest {
 export type StopExportResponse = Record<string, never>;
 
 /**
- * ExportAsked says that one of the user's devices has asked for a copy of their data. Show it on all
+ * ExportRequested says that one of the user's devices has asked for a copy of their data. Show it on all
  * others, with a way to call StopExport and to sign out that device.
  */
-export interface ExportAsked {
+export interface ExportRequested {
   times?: ExportTimes;
 }
 
@@ -2212,8 +2212,8 @@ export interface ExportStopped {
   device_id?: string;
 }
 
-/** ExportTaken says that somebody downloads a copy. */
-export interface ExportTaken {
+/** ExportDownloaded says that somebody downloads a copy. */
+export interface ExportDownloaded {
   /** Empty: the operator of the server. */
   device_id?: string;
 }
@@ -2225,24 +2225,24 @@ export interface DeleteAccountRequest {
 }
 
 export interface DeleteAccountResponse {
-  /** Until then Keep takes it back, in Unix milliseconds; 0: it has happened. */
+  /** Until then CancelDelete takes it back, in Unix milliseconds; 0: it has happened. */
   erased_at?: number;
 }
 
-export type DeletionRequest = Record<string, never>;
+export type DeletionPolicyRequest = Record<string, never>;
 
-export interface DeletionResponse {
+export interface DeletionPolicyResponse {
   /** It also deletes the caller's messages, for everybody. Otherwise these stay without a name. */
   messages?: boolean;
-  /** How long Keep can take it back. */
+  /** How long CancelDelete can take it back. */
   seconds?: number;
 }
 
-export interface KeepAccountRequest {
+export interface CancelAccountDeletionRequest {
   request_id?: string;
 }
 
-export type KeepAccountResponse = Record<string, never>;
+export type CancelAccountDeletionResponse = Record<string, never>;
 
 export type GetAccountRequest = Record<string, never>;
 
@@ -2252,16 +2252,16 @@ export interface GetAccountResponse {
   /** The account is deleted after so many days without use; 0: it is not. */
   idle_days?: number;
   /** The same for people who have chosen nothing. */
-  usual_idle_days?: number;
+  default_idle_days?: number;
 }
 
-export interface SetIdleRequest {
+export interface SetIdleDaysRequest {
   request_id?: string;
   /** From 30 to 730; 0: the server's setting. */
   days?: number;
 }
 
-export type SetIdleResponse = Record<string, never>;
+export type SetIdleDaysResponse = Record<string, never>;
 
 /**
  * AccountErased is the last event of a user, whether they or the operator have deleted the account, or it
@@ -2329,16 +2329,16 @@ export interface ReportAgeRequest {
 
 export type ReportAgeResponse = Record<string, never>;
 
-export interface ListDoubtedRequest {
+export interface ListAgeReportedRequest {
   /** From the previous page; empty: the first. */
   cursor?: string;
   /** The profile's page size is the default and the maximum. */
   limit?: number;
 }
 
-export interface ListDoubtedResponse {
+export interface ListAgeReportedResponse {
   /** In the order of their user numbers. */
-  people?: DoubtedPerson[];
+  people?: AgeCaseItem[];
   /** Empty: this is the last page. */
   cursor?: string;
 }
@@ -2365,7 +2365,7 @@ export interface AgeReportsResponse {
   frozen_until?: number;
   reports?: AgeReportsResponseReport[];
   /** They wait for a decision. Those who have reported them may have been erased. */
-  doubted?: boolean;
+  pending?: boolean;
 }
 
 export interface CorrectAgeRequest {
@@ -2373,7 +2373,7 @@ export interface CorrectAgeRequest {
   user_id: string;
   /** As in DeclareAgeRequest. */
   birth_date?: string;
-  /** As in DeclareAgeRequest; empty: only least_age counts. */
+  /** As in DeclareAgeRequest; empty: only min_age counts. */
   country?: string;
   /** Confirms that the person is too young, and is to be erased. A date that says otherwise is refused. */
   erase?: boolean;
@@ -2398,11 +2398,11 @@ export type DismissAgeReportsResponse = Record<string, never>;
 export interface AgeChanged {
   band?: AgeBand;
   /** A stricter rule applies than was known. What the right age would have prevented ends. */
-  rejudged?: boolean;
+  rechecked?: boolean;
 }
 
-/** A DoubtedPerson is somebody who may be too young. */
-export interface DoubtedPerson {
+/** An AgeCaseItem is somebody who may be too young. */
+export interface AgeCaseItem {
   user_id?: string;
   /** Of the first report, in Unix milliseconds. */
   since?: number;
@@ -2429,9 +2429,9 @@ export interface AlbumView {
   preview?: AlbumItemView[];
   may_add?: boolean;
   /** The number of items about which the caller can answer a plea. */
-  pleaded?: number;
+  pending_removal?: number;
   /** Of the caller. */
-  pleas?: OwnPlea[];
+  removal_requests?: OwnRemovalRequest[];
   /** It is on the open web whenever its tribe is. Tell those who add to it. */
   on_web?: boolean;
 }
@@ -2447,15 +2447,15 @@ export interface AlbumItemView {
   at?: number;
   may_remove?: boolean;
   /** Only for those who can answer a plea: when it lapses, in Unix milliseconds; 0: there is none. */
-  pleaded_until?: number;
+  removal_deadline?: number;
   /** From all others, and it is removed at that time. */
   hidden?: boolean;
 }
 
-/** An OwnPlea says what has become of a plea of the caller. */
-export interface OwnPlea {
+/** An OwnRemovalRequest says what has become of a plea of the caller. */
+export interface OwnRemovalRequest {
   item_id?: number;
-  state?: RemovalPleaState;
+  state?: RemovalRequestState;
   /** Unix milliseconds. */
   at?: number;
   /** While it waits. */
@@ -2528,7 +2528,7 @@ export interface AlbumItemsRequest {
   /** 60 is the default and the maximum. */
   limit?: number;
   /** Only those about which the caller can answer a plea. */
-  pleaded?: boolean;
+  pending_removal?: boolean;
 }
 
 /** AlbumItemsResponse may contain fewer items than the limit, or none. Only an empty cursor means that there are no more. */
@@ -2568,25 +2568,25 @@ export interface RemoveAlbumItemRequest {
 
 export type RemoveAlbumItemResponse = Record<string, never>;
 
-export interface PleadRequest {
+export interface RequestRemovalRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
   item_id?: number;
 }
 
-export interface PleadResponse {
-  plea?: OwnPlea;
+export interface RequestRemovalResponse {
+  removal_request?: OwnRemovalRequest;
 }
 
-export interface KeepAlbumItemRequest {
+export interface DeclineRemovalRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
   item_id?: number;
 }
 
-export type KeepAlbumItemResponse = Record<string, never>;
+export type DeclineRemovalResponse = Record<string, never>;
 
 /** AlbumChanged is sent when an album or its items have changed. Get it again. */
 export interface AlbumChanged {
@@ -2594,7 +2594,7 @@ export interface AlbumChanged {
   seq?: number;
 }
 
-export type RemovalPleaState =
+export type RemovalRequestState =
   | 'WAITING'
   /** By a person. */
   | 'REMOVED'
@@ -2613,7 +2613,7 @@ export interface ListAssistantsResponse {
   /** For all assistants together. They come back one by one. */
   questions_per_day?: number;
   questions_left?: number;
-  /** How long Uses has a question. */
+  /** How long Usage has a question. */
   record_days?: number;
 }
 
@@ -2632,15 +2632,15 @@ export interface AssistantItem {
   scopes?: GrantScope[];
 }
 
-export interface AnsweringRequest {
+export interface OpenAnswersRequest {
   conversation_id: number;
 }
 
-export interface AnsweringResponse {
-  answers?: AnsweringItem[];
+export interface OpenAnswersResponse {
+  answers?: OpenAnswerItem[];
 }
 
-export interface AnsweringItem {
+export interface OpenAnswerItem {
   /** Its seq. */
   question?: number;
   /** User id, like `asker`. */
@@ -2684,8 +2684,8 @@ export interface StopAnswerResponse {
   seq?: number;
 }
 
-/** AnswerAwaited says that an assistant will answer a question. It comes again while the answer does not grow. */
-export interface AnswerAwaited {
+/** AnswerPending says that an assistant will answer a question. It comes again while the answer does not grow. */
+export interface AnswerPending {
   /** Its seq. */
   question?: number;
   /** User id. */
@@ -2693,10 +2693,10 @@ export interface AnswerAwaited {
 }
 
 /**
- * AnswerPiece adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
+ * AnswerChunk adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
  * model has failed. If the offset is beyond the text that you have, a piece was lost: call Assistants.Text.
  */
-export interface AnswerPiece {
+export interface AnswerChunk {
   question?: number;
   attempt?: number;
   /** In UTF-16 units. */
@@ -2752,7 +2752,7 @@ export interface AnswerSource {
   conversation_id?: number;
   seq?: number;
   /** In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post. */
-  under?: number;
+  parent_id?: number;
   post?: number;
 }
 
@@ -2804,7 +2804,7 @@ export type AnswerReceiptField =
   | 'AREA'
   | 'RECOMMENDATIONS'
   /** That the asker is a minor. Only they see this. */
-  | 'MINORITY';
+  | 'IS_MINOR';
 
 /** An AnswerReceipt says what a model was shown for an answer. */
 export interface AnswerReceipt {
@@ -2871,19 +2871,19 @@ export interface UseTexts {
   answer?: string;
 }
 
-export interface ListUsesRequest {
+export interface ListUsageRequest {
   /** From the previous page; empty: the first. */
   cursor?: string;
   limit?: number;
 }
 
-export interface AuditUsesRequest {
+export interface AuditUsageRequest {
   user_id: string;
   cursor?: string;
   limit?: number;
 }
 
-export interface ListUsesResponse {
+export interface ListUsageResponse {
   uses?: UseItem[];
   /** Empty: there is no more. */
   cursor?: string;
@@ -2933,7 +2933,7 @@ export type ReinstateUserResponse = Record<string, never>;
 export interface UserTokenRequest {
   user_id?: string;
   device_id?: string;
-  /** Seconds, at most a day. Default: access_token_life. */
+  /** Seconds, at most a day. Default: access_token_ttl. */
   expires_in?: number;
 }
 
@@ -2959,18 +2959,18 @@ export interface ListFavouritesResponse {
   favourites?: Favourite[];
 }
 
-export interface NoteBrowsedRequest {
+export interface RecordBrowsingRequest {
   conversation_id?: number;
   /** Of a post; 0: the tribe or the page itself. */
   seq?: number;
 }
 
-export type NoteBrowsedResponse = Record<string, never>;
+export type RecordBrowsingResponse = Record<string, never>;
 
 export type ListBrowsedRequest = Record<string, never>;
 
 export interface ListBrowsedResponse {
-  records?: Browsed[];
+  records?: BrowsingRecord[];
   paused?: boolean;
 }
 
@@ -3002,8 +3002,8 @@ export interface Favourite {
   folder?: string;
 }
 
-/** Browsed is a post or a tribe that the user has looked at. */
-export interface Browsed {
+/** BrowsingRecord is a post or a tribe that the user has looked at. */
+export interface BrowsingRecord {
   conversation_id?: number;
   /** 0: the tribe or the page itself. */
   seq?: number;
@@ -3333,11 +3333,11 @@ export interface ConsentWithdrawn {
 }
 
 /**
- * An Act is something that others see of a person, or do with them. The name and the username
+ * A PrivacyAction is something that others see of a person, or do with them. The name and the username
  * are always visible, because others could not tell people apart without them.
  */
-export type Act =
-  | 'ACT_UNSPECIFIED'
+export type PrivacyAction =
+  | 'PRIVACY_ACTION_UNSPECIFIED'
   /** The picture, and the bio unless SEE_BIO says otherwise. */
   | 'SEE_PROFILE'
   /** Whether they are online, when they were last seen, and their status. */
@@ -3514,7 +3514,7 @@ export type Requirement =
   | 'ACCEPT_TERMS'
   /** They need a guardian who allows them to use the server: Guardians.Invite. */
   | 'HAVE_GUARDIAN'
-  /** They have deleted their account, and can still keep it: Accounts.Keep. */
+  /** They have deleted their account, and can still keep it: Accounts.CancelDelete. */
   | 'KEEP_ACCOUNT'
   /** The tenant has suspended them. Only it can end that. */
   | 'BE_REINSTATED'
@@ -3599,7 +3599,7 @@ export interface DeviceSignedOut {
   /** The user has too many devices, and a newer one has taken its place. */
   replaced?: boolean;
   /** The device has asked for it itself. */
-  willing?: boolean;
+  voluntary?: boolean;
 }
 
 /**
@@ -3671,7 +3671,7 @@ export interface PersonItem {
   bio?: string;
   presence?: PersonPresence;
   /** The name that the caller gave them. Absent: they are not a contact. */
-  named?: PersonNamed;
+  contact_name?: ContactName;
   friend?: boolean;
   /** The caller has blocked them. */
   blocked?: boolean;
@@ -3708,17 +3708,17 @@ export interface PersonPresence {
   roughly?: Roughly;
 }
 
-/** PersonNamed is the name that the caller gave somebody. Only the caller sees it. */
-export interface PersonNamed {
+/** ContactName is the name that the caller gave somebody. Only the caller sees it. */
+export interface ContactName {
   first_name?: string;
   last_name?: string;
 }
 
 /**
- * LookRequest names a person, or an audience to which a person would belong who has neither been
+ * PreviewPersonRequest names a person, or an audience to which a person would belong who has neither been
  * blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
  */
-export interface LookRequest {
+export interface PreviewPersonRequest {
   user_id?: string;
   as?: Audience;
   /**
@@ -3728,7 +3728,7 @@ export interface LookRequest {
   conversation_id?: number;
 }
 
-export interface LookResponse {
+export interface PreviewPersonResponse {
   person?: PersonItem;
 }
 
@@ -3827,9 +3827,9 @@ export interface DialogInfo {
   /** Only of a page: user id of its owner. Show their name. */
   page_of?: string;
   /** Id of the tribe to which a group belongs; 0: none. */
-  under?: number;
+  parent_id?: number;
   /** Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts. */
-  special?: MemberRights;
+  custom_rights?: MemberRights;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -4221,17 +4221,17 @@ export type PostNoticeWhy =
    */
   | 'SEATED'
   /** By the organiser. */
-  | 'TURNED_AWAY'
+  | 'REMOVED_BY_ORGANISER'
   /** Its time or its place has changed. */
   | 'RESCHEDULED'
   /** The post may be gone, too. */
-  | 'CALLED_OFF'
+  | 'CANCELLED'
   | 'TOMORROW'
   | 'IN_AN_HOUR'
-  /** The post is an album, and a plea of the user has ended: see Albums.Plead. */
-  | 'PLEA_ANSWERED'
+  /** The post is an album, and a plea of the user has ended: see Albums.RequestRemoval. */
+  | 'REMOVAL_DECIDED'
   /** The post is an album, and the user can answer a plea. */
-  | 'PLEADED'
+  | 'REMOVAL_REQUESTED'
   /**
    * These have no post.
    * Somebody waits for the user to let them into the tribe.
@@ -4274,10 +4274,10 @@ export interface PostNotice {
   /** Only the server has these. */
   causes?: PostNoticeCause[];
   /** When devices were last alerted, or will be, in Unix milliseconds. */
-  rings_at?: number;
+  alert_at?: number;
 }
 
-export type RepetitionEvery =
+export type RecurrenceEvery =
   | 'EVERY_UNSPECIFIED'
   | 'DAY'
   | 'WEEK'
@@ -4287,11 +4287,11 @@ export type RepetitionEvery =
   | 'WEEKDAY_OF_MONTH';
 
 /**
- * Repetition says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
+ * Recurrence says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
  * been put forward, and lasts as long as the first. The last one must begin within 366 days of the first.
  */
-export interface Repetition {
-  every?: RepetitionEvery;
+export interface Recurrence {
+  every?: RecurrenceEvery;
   /** 2: every other day, week or month. The default is 1. */
   interval?: number;
   /** The number of dates: 2 to 53. Nothing repeats for ever. */
@@ -4306,7 +4306,7 @@ export type AttendanceState =
   | 'WAITING'
   | 'MAYBE'
   | 'NOT_GOING'
-  | 'TURNED_AWAY';
+  | 'REMOVED_BY_ORGANISER';
 
 /** Attendance is what somebody is to a date. */
 export interface Attendance {
@@ -4341,7 +4341,7 @@ export interface MeetupItem {
   ends_at?: number;
   /** Such as "Europe/Berlin". */
   zone?: string;
-  repetition?: Repetition;
+  recurrence?: Recurrence;
   cancelled?: boolean;
   /** An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader. */
   area?: string;
@@ -4384,7 +4384,7 @@ export interface CreateMeetupRequest {
   ends?: string;
   /** Such as "Europe/Berlin", or "UTC". */
   zone?: string;
-  repetition?: Repetition;
+  recurrence?: Recurrence;
   /** An H3 cell of resolution 8, in hexadecimal digits. All who read the post see it. */
   area?: string;
   /** Up to 300 characters; it may be a link. Only people with a seat see it. */
@@ -4421,7 +4421,7 @@ export interface ListMeetupsRequest {
   seq?: number;
   /** Only those that the caller organises, goes to, may go to or waits for. */
   mine?: boolean;
-  /** Also those that have ended lately: within the policy's attendance_life. */
+  /** Also those that have ended lately: within the policy's attendance_ttl. */
   recent?: boolean;
   /** Of each meetup only the first date that is neither over nor called off. */
   once?: boolean;
@@ -4498,7 +4498,7 @@ export interface AnswerMeetupResponse {
   mine?: Attendance;
 }
 
-export interface MeetupPeopleRequest {
+export interface MeetupAttendeesRequest {
   conversation_id: number;
   seq?: number;
   /** The default is 1. */
@@ -4511,8 +4511,8 @@ export interface MeetupPeopleRequest {
   limit?: number;
 }
 
-/** MeetupPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
-export interface MeetupPeopleResponse {
+/** MeetupAttendeesResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
+export interface MeetupAttendeesResponse {
   people?: Attendee[];
   cursor?: string;
 }
@@ -4524,18 +4524,18 @@ export interface Attendee {
   arrived?: boolean;
 }
 
-export interface TurnAwayRequest {
+export interface RemoveAttendeeRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
   /** The default is 1. */
   date?: number;
   user_id?: string;
-  /** Let them answer again. People with the state TURNED_AWAY lists them. */
+  /** Let them answer again. People with the state REMOVED_BY_ORGANISER lists them. */
   undo?: boolean;
 }
 
-export type TurnAwayResponse = Record<string, never>;
+export type RemoveAttendeeResponse = Record<string, never>;
 
 /** CheckInRequest has either a code or a user_id. */
 export interface CheckInRequest {
@@ -4729,7 +4729,7 @@ export interface PostChanged {
   seq?: number;
 }
 
-export type DiscoveredKind =
+export type DiscoveryItemKind =
   | 'KIND_UNSPECIFIED'
   | 'TRIBE'
   | 'CHANNEL'
@@ -4738,9 +4738,9 @@ export type DiscoveredKind =
   /** Posts are only recommended. */
   | 'POST';
 
-/** Discovered is something that a stranger can find. */
-export interface Discovered {
-  kind?: DiscoveredKind;
+/** DiscoveryItem is something that a stranger can find. */
+export interface DiscoveryItem {
+  kind?: DiscoveryItemKind;
   /** Of a meetup or a post: that of its tribe. A page has none. */
   conversation_id?: number;
   /** Of a meetup: its title. */
@@ -4778,7 +4778,7 @@ export interface DiscoverRequest {
   /** An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it. */
   district?: string;
   /** Absent: all kinds. */
-  kind?: DiscoveredKind;
+  kind?: DiscoveryItemKind;
   /** From the previous page; empty: the first. */
   cursor?: string;
   /** 20 is the default and the maximum. */
@@ -4790,7 +4790,7 @@ export interface DiscoverRequest {
  * What grows or shrinks between two pages may be in both or in neither.
  */
 export interface DiscoverResponse {
-  found?: Discovered[];
+  found?: DiscoveryItem[];
   cursor?: string;
 }
 
@@ -4801,10 +4801,10 @@ export interface RecommendRequest {
 
 export interface RecommendResponse {
   /** At most 20. The reasons take turns. */
-  recommended?: Recommended[];
+  recommended?: Recommendation[];
 }
 
-export type RecommendedReason =
+export type RecommendationReason =
   | 'REASON_UNSPECIFIED'
   /** It shares `tag` with the caller's tribe `like`. */
   | 'SHARED_TAG'
@@ -4815,9 +4815,9 @@ export type RecommendedReason =
   /** It is near the home of the caller's tribe `like`. */
   | 'NEAR_TRIBE';
 
-export interface Recommended {
-  what?: Discovered;
-  reason?: RecommendedReason;
+export interface Recommendation {
+  what?: DiscoveryItem;
+  reason?: RecommendationReason;
   tag?: string;
   /** The name of a tribe. */
   like?: string;
@@ -4964,7 +4964,7 @@ export interface FileItem {
   at?: number;
   state?: OwnFileState;
   bytes?: number;
-  kind?: FileFactsKind;
+  kind?: FileMetadataKind;
   mime?: string;
 }
 
@@ -5030,10 +5030,10 @@ export interface OpenableResponse {
 }
 
 /**
- * FileHeld tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
+ * FileQuarantined tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
  * has accepted it. It comes again whenever the scanner is asked again.
  */
-export interface FileHeld {
+export interface FileQuarantined {
   ref?: string;
 }
 
@@ -5042,11 +5042,11 @@ export interface ObjectDiscarded {
   object?: string;
 }
 
-export type FileFactsKind =
+export type FileMetadataKind =
   | 'DOCUMENT'
-  | 'PICTURE'
-  | 'SOUND'
-  | 'FILM';
+  | 'IMAGE'
+  | 'AUDIO'
+  | 'VIDEO';
 
 export type OwnFileState =
   | 'UPLOADING'
@@ -5088,7 +5088,7 @@ export interface FriendQuestion {
 
 export type SetFriendRulesResponse = Record<string, never>;
 
-export interface AskFriendRequest {
+export interface SendFriendRequest {
   request_id?: string;
   user_id?: string;
   /** Who is asking, and why; at most 100 characters. */
@@ -5097,7 +5097,7 @@ export interface AskFriendRequest {
   answers?: string[];
 }
 
-export interface AskFriendResponse {
+export interface SendFriendResponse {
   /**
    * An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
    * refuses further ones (too_large).
@@ -5425,14 +5425,14 @@ export interface AdminLogRequest {
   /** The profile's page size is the default and the maximum. */
   limit?: number;
   /** Only these; empty: all. */
-  whats?: AdminActWhat[];
+  kinds?: AdminLogEntryWhat[];
   /** Only what was done by this person or to them. */
   user_id?: string;
 }
 
 export interface AdminLogResponse {
   /** The latest first. With a filter, a page that is not the last can be empty. */
-  acts?: AdminAct[];
+  acts?: AdminLogEntry[];
   /** Empty: this is the last page. */
   cursor?: string;
 }
@@ -5909,7 +5909,7 @@ export interface LivePoint {
 export interface StartLiveRequest {
   conversation_id: number;
   request_id?: string;
-  /** From 60 to most_seconds of Own. */
+  /** From 60 to max_seconds of Own. */
   seconds?: number;
 }
 
@@ -5938,11 +5938,11 @@ export interface StopLiveRequest {
 
 export type StopLiveResponse = Record<string, never>;
 
-export interface LiveNowRequest {
+export interface ListLiveRequest {
   conversation_id: number;
 }
 
-export interface LiveNowResponse {
+export interface ListLiveResponse {
   live?: LiveItem[];
 }
 
@@ -5977,7 +5977,7 @@ export interface OwnLiveResponseItem {
 export interface OwnLiveResponse {
   live?: OwnLiveResponseItem[];
   /** That Start accepts; 0: this server has no live locations. */
-  most_seconds?: number;
+  max_seconds?: number;
 }
 
 /** LiveMoved says where the author of a live location is. */
@@ -6109,7 +6109,7 @@ export interface NearbyStateResponse {
   /** They have moved, and others see it then. No event says so. */
   next_at?: number;
   /** That Show accepts. */
-  most_minutes?: number;
+  max_minutes?: number;
 }
 
 export interface FindNearbyRequest {
@@ -6190,7 +6190,7 @@ export interface ListFollowRequestsRequest {
 
 export interface ListFollowRequestsResponse {
   /** In the order of their user numbers. */
-  people?: AskingFollower[];
+  people?: PendingFollower[];
   /** Empty: this is the last page. */
   cursor?: string;
 }
@@ -6266,10 +6266,10 @@ export interface FollowersChanged {
 }
 
 /**
- * An AskingFollower is somebody who waits for the owner of the page to accept them. It is not in their
+ * A PendingFollower is somebody who waits for the owner of the page to accept them. It is not in their
  * copy, because it exists only while the owner hears of the request.
  */
-export interface AskingFollower {
+export interface PendingFollower {
   user_id?: string;
   /** Unix milliseconds. */
   at?: number;
@@ -6563,7 +6563,7 @@ export interface GetPrivacyResponse {
 }
 
 export interface PrivacySetting {
-  act?: Act;
+  act?: PrivacyAction;
   /** The chosen audience, or the default. */
   audience?: Audience;
   /** False: it is the default. */
@@ -6574,30 +6574,30 @@ export interface PrivacySetting {
 
 export interface SetPrivacyRequest {
   request_id?: string;
-  act?: Act;
+  act?: PrivacyAction;
   /** AUDIENCE_UNSPECIFIED: the default. */
   audience?: Audience;
 }
 
 export type SetPrivacyResponse = Record<string, never>;
 
-export type ExceptPrivacyRequestRule =
+export type SetPrivacyExceptionRequestRule =
   /** End the exception. */
   | 'RULE_UNSPECIFIED'
   | 'ALLOWED'
   | 'REFUSED';
 
-export interface ExceptPrivacyRequest {
+export interface SetPrivacyExceptionRequest {
   request_id?: string;
-  act?: Act;
+  act?: PrivacyAction;
   user_ids?: string[];
-  rule?: ExceptPrivacyRequestRule;
+  rule?: SetPrivacyExceptionRequestRule;
 }
 
-export type ExceptPrivacyResponse = Record<string, never>;
+export type SetPrivacyExceptionResponse = Record<string, never>;
 
 export interface PrivacyExceptionsRequest {
-  act?: Act;
+  act?: PrivacyAction;
   /** From the previous page; empty: the first. */
   cursor?: string;
   /** The profile's page size is the default and the maximum. */
@@ -6629,7 +6629,7 @@ export interface ExplainPrivacyResponse {
 }
 
 export interface PrivacyDecision {
-  act?: Act;
+  act?: PrivacyAction;
   allowed?: boolean;
   reason?: Reason;
   /** The audience of the act. */
@@ -6666,7 +6666,7 @@ export interface ListBlockedResponse {
 
 /** PrivacyChanged tells the user's devices that a rule has changed. They get the rules again. */
 export interface PrivacyChanged {
-  act?: Act;
+  act?: PrivacyAction;
 }
 
 /**
@@ -6682,8 +6682,8 @@ export interface PersonUnblocked {
   user_id?: string;
 }
 
-export type CredentialWay =
-  | 'WAY_UNSPECIFIED'
+export type CredentialMethod =
+  | 'METHOD_UNSPECIFIED'
   /** A code that is sent to an address. */
   | 'MAIL'
   /** A code that is sent to a number, or a call. */
@@ -6721,16 +6721,16 @@ export type SecurityEntryWhat =
   | 'REINSTATED'
   | 'CREDENTIAL_REPLACED'
   /** It has to wait. */
-  | 'TAKE_BACK_BEGUN'
-  | 'TAKE_BACK_STOPPED'
-  | 'TAKEN_BACK'
+  | 'RECLAIM_STARTED'
+  | 'RECLAIM_STOPPED'
+  | 'RECLAIMED'
   | 'AGE_CORRECTED'
   /** A server key has read the record of their questions to assistants in this hour. */
   | 'QUESTIONS_AUDITED';
 
-/** A Doubt is a reason why a sign-in is unusual. */
-export type SecurityEntryDoubt =
-  | 'DOUBT_UNSPECIFIED'
+/** A Risk is a reason why a sign-in is unusual. */
+export type SecurityEntryRisk =
+  | 'RISK_UNSPECIFIED'
   | 'NEW_DEVICE'
   | 'NEW_NETWORK'
   | 'AFTER_WRONG_TRIES'
@@ -6752,10 +6752,10 @@ export interface SecurityEntry {
   /** Unix milliseconds. */
   at?: number;
   detail?: string;
-  way?: CredentialWay;
+  method?: CredentialMethod;
   /** Of a sign-in, without the end of the address: "203.0.113.0/24". */
   network?: string;
-  doubts?: SecurityEntryDoubt[];
+  risks?: SecurityEntryRisk[];
   /** The name of the key that has done it, if one has. */
   server_key?: string;
   /** Where the network is, if the server knows: "Leeds, GB". */
@@ -6868,19 +6868,19 @@ export interface SetForegroundRequest {
 
 export type SetForegroundResponse = Record<string, never>;
 
-export interface SetPushEverythingRequest {
+export interface SetNotifyAllRequest {
   request_id?: string;
   conversation_id: number;
   on?: boolean;
 }
 
-export type SetPushEverythingResponse = Record<string, never>;
+export type SetNotifyAllResponse = Record<string, never>;
 
-export interface GetPushEverythingRequest {
+export interface GetNotifyAllRequest {
   conversation_id: number;
 }
 
-export interface GetPushEverythingResponse {
+export interface GetNotifyAllResponse {
   on?: boolean;
 }
 
@@ -7014,8 +7014,8 @@ export interface Reacted {
   seq?: number;
 }
 
-/** ReactionsNow contains the new counts after a Reacted event, for clients that are connected. */
-export interface ReactionsNow {
+/** ReactionCountsChanged contains the new counts after a Reacted event, for clients that are connected. */
+export interface ReactionCountsChanged {
   /** Seq of the message. */
   seq?: number;
   counts?: ReactionCount[];
@@ -7099,11 +7099,11 @@ export interface GetRoomResponse {
   /** How many are there now. */
   people?: number;
   /** Of the caller. */
-  standing?: RoomStandingKind;
+  status?: RoomStatusKind;
   /** When the caller may speak again, in Unix milliseconds; 0: no time is set. */
   until?: number;
   /** The role that the caller can accept. */
-  offered?: RoomStandingKind;
+  offered?: RoomStatusKind;
 }
 
 /** ChangeRoomRequest changes only the fields that are set. */
@@ -7140,20 +7140,20 @@ export interface OwnRoomsResponse {
 }
 
 /** When a room is busy or a connection is slow, low messages are refused or dropped first, and high ones last. */
-export type SayRequestPriority =
+export type SendToRoomRequestPriority =
   /** Normal. */
   | 'PRIORITY_UNSPECIFIED'
   | 'LOW'
   /** Only for admins and server keys. */
   | 'HIGH';
 
-export interface SayRequest {
+export interface SendToRoomRequest {
   conversation_id: number;
   content?: Content;
-  priority?: SayRequestPriority;
+  priority?: SendToRoomRequestPriority;
 }
 
-export type SayResponse = Record<string, never>;
+export type SendToRoomResponse = Record<string, never>;
 
 export interface RoomPeopleRequest {
   conversation_id: number;
@@ -7165,35 +7165,35 @@ export interface RoomPeopleRequest {
 
 export interface RoomPeopleResponse {
   /** Only admins see other standings than ADMIN and OWNER. */
-  people?: RoomStanding[];
+  people?: RoomStatus[];
   /** Empty: this is the last page. */
   cursor?: string;
   /** Of all who are there. */
   count?: number;
 }
 
-export interface SetRoomStandingRequest {
+export interface SetRoomStatusRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
   /** KIND_UNSPECIFIED: they are like everybody else. */
-  kind?: RoomStandingKind;
+  kind?: RoomStatusKind;
   /** Only with MUTED: for how long, up to 366 days; 0: until it is lifted. */
   seconds?: number;
 }
 
-export type SetRoomStandingResponse = Record<string, never>;
+export type SetRoomStatusResponse = Record<string, never>;
 
 export interface AnswerRoomOfferRequest {
   conversation_id: number;
   request_id?: string;
   /** The role that was offered; KIND_UNSPECIFIED: they decline. */
-  accept?: RoomStandingKind;
+  accept?: RoomStatusKind;
 }
 
 export type AnswerRoomOfferResponse = Record<string, never>;
 
-export interface RoomStandingsRequest {
+export interface RoomStatusesRequest {
   conversation_id: number;
   /** From the previous page; empty: the first. */
   cursor?: string;
@@ -7201,8 +7201,8 @@ export interface RoomStandingsRequest {
   limit?: number;
 }
 
-export interface RoomStandingsResponse {
-  people?: RoomStanding[];
+export interface RoomStatusesResponse {
+  people?: RoomStatus[];
   /** Empty: this is the last page. */
   cursor?: string;
 }
@@ -7230,21 +7230,21 @@ export interface RoomAttributesResponse {
   cursor?: string;
 }
 
-/** RoomSaid is a message in a room. Nobody can get it later. */
-export interface RoomSaid {
+/** RoomMessage is a message in a room. Nobody can get it later. */
+export interface RoomMessage {
   /** Empty: the tenant's server. */
   user_id?: string;
   content?: Content;
-  priority?: SayRequestPriority;
+  priority?: SendToRoomRequestPriority;
   /** Of the speaker, if they are an admin or the owner. */
   role?: Role;
 }
 
-/** RoomCrowd says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People. */
-export interface RoomCrowd {
+/** RoomOccupancy says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People. */
+export interface RoomOccupancy {
   /** How many are there now. */
   people?: number;
-  /** Since the last RoomCrowd. */
+  /** Since the last RoomOccupancy. */
   came?: number;
   went?: number;
 }
@@ -7260,15 +7260,15 @@ export interface RoomAttributeSet {
   value?: string;
 }
 
-/** RoomStandingChanged tells somebody who is in a room their new standing. */
-export interface RoomStandingChanged {
-  kind?: RoomStandingKind;
-  /** As in RoomStanding. */
+/** RoomStatusChanged tells somebody who is in a room their new standing. */
+export interface RoomStatusChanged {
+  kind?: RoomStatusKind;
+  /** As in RoomStatus. */
   until?: number;
-  offered?: RoomStandingKind;
+  offered?: RoomStatusKind;
 }
 
-export type RoomStandingKind =
+export type RoomStatusKind =
   | 'KIND_UNSPECIFIED'
   | 'BANNED'
   | 'MUTED'
@@ -7277,16 +7277,16 @@ export type RoomStandingKind =
   | 'ADMIN'
   | 'OWNER';
 
-/** A RoomStanding sets somebody apart in a room, whether they are there or not. A person has at most one. */
-export interface RoomStanding {
+/** A RoomStatus sets somebody apart in a room, whether they are there or not. A person has at most one. */
+export interface RoomStatus {
   user_id?: string;
-  kind?: RoomStandingKind;
+  kind?: RoomStatusKind;
   /** Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted. */
   until?: number;
   /** Unix milliseconds. */
   since?: number;
   /** ADMIN or OWNER: they were asked to be that, and have not answered. */
-  offered?: RoomStandingKind;
+  offered?: RoomStatusKind;
 }
 
 /** A RoomAttribute is a value that an app keeps with a room. */
@@ -7295,21 +7295,21 @@ export interface RoomAttribute {
   value?: string;
 }
 
-export type SoughtKind =
+export type SearchFilterKind =
   /** Any. */
   | 'KIND_UNSPECIFIED'
   /** Also albums and posts with one. */
-  | 'PICTURE'
+  | 'IMAGE'
   /** The same. */
-  | 'FILM'
+  | 'VIDEO'
   | 'VOICE'
   | 'FILE'
   /** Also texts with one. */
   | 'LINK'
   | 'LOCATION';
 
-/** Sought says which messages are wanted. They must meet all of it, and it must not be empty. */
-export interface Sought {
+/** SearchFilter says which messages are wanted. They must meet all of it, and it must not be empty. */
+export interface SearchFilter {
   /**
    * Up to 256 characters, in up to 16 words. They are looked for in texts, captions, names of files, and titles of links,
    * without regard to capitals and accents.
@@ -7325,14 +7325,14 @@ export interface Sought {
   since?: number;
   /** Unix milliseconds: before this time; 0: up to now. */
   before?: number;
-  kind?: SoughtKind;
+  kind?: SearchFilterKind;
   /** Of tribes and pages only the posts. */
   without_comments?: boolean;
 }
 
 export interface SearchMessagesRequest {
-  sought?: Sought;
-  /** From the previous page, with the same `sought`; empty: the first. */
+  filter?: SearchFilter;
+  /** From the previous page, with the same `filter`; empty: the first. */
   cursor?: string;
   /** The default is 20, the maximum 50. */
   limit?: number;
@@ -7340,7 +7340,7 @@ export interface SearchMessagesRequest {
 
 export interface SearchWithinRequest {
   conversation_id: number;
-  sought?: Sought;
+  filter?: SearchFilter;
   /** As in SearchMessagesRequest. */
   cursor?: string;
   limit?: number;
@@ -7351,7 +7351,7 @@ export interface SearchMessagesResponse {
   /** Empty: there is no more. In a very long history a page may be short, or even empty, and still have a cursor. */
   cursor?: string;
   /** Nothing has these words, so these are messages with similar ones. */
-  forgiven?: boolean;
+  fuzzy?: boolean;
   /** About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later. */
   unindexed?: number;
   /** Search.Messages has left out the comments on older posts. Search.Within finds them. */
@@ -7369,7 +7369,7 @@ export interface FoundMessage {
   at?: number;
   /** User id of the author; empty: it has none. */
   by?: string;
-  kind?: SoughtKind;
+  kind?: SearchFilterKind;
   /** Up to 160 characters around the first word that was found, with "…" where it is cut. */
   excerpt?: string;
   words?: FoundWord[];
@@ -7491,11 +7491,11 @@ export interface Tokens {
   refresh_token?: string;
 }
 
-export interface SignInWaysRequest {
+export interface SignInMethodsRequest {
   tenant?: string;
 }
 
-export interface SignInWaysResponse {
+export interface SignInMethodsResponse {
   mail?: boolean;
   sms?: boolean;
   call?: boolean;
@@ -7531,7 +7531,7 @@ export interface SendCodeResponse {
   /** Seconds. */
   expires_in?: number;
   /** Seconds until this device can have another code. */
-  again_in?: number;
+  retry_in?: number;
   /** How the calling number begins. */
   caller?: string;
   /**
@@ -7588,15 +7588,15 @@ export interface FinishSignInRequest {
    * Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
    * has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
    * that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
-   * wait, the rest waits with it: see take_back in Credentials.List.
+   * wait, the rest waits with it: see reclaim in Credentials.List.
    */
-  take_back?: boolean;
+  reclaim?: boolean;
   /** Leave the accounts alone that the name has left. */
   ignore_former?: boolean;
-  /** With take_back, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
+  /** With reclaim, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
   user_id?: string;
   /**
-   * With take_back: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
+   * With reclaim: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
    * that got the name first.
    */
   added_at?: number;
@@ -7608,7 +7608,7 @@ export interface FinishSignInResponse {
   second_factor?: SecondFactor;
   /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
   link?: string;
-  /** What was proved is the anchor of an account that it has left. Repeat the call with take_back or ignore_former. */
+  /** What was proved is the anchor of an account that it has left. Repeat the call with reclaim or ignore_former. */
   former?: FormerOffer;
   /** The account is new. */
   created?: boolean;
@@ -7628,7 +7628,7 @@ export interface FormerOfferAccount {
 export interface FormerOffer {
   /** Those that it can take back, by added_at. Later ones may be a thief's. */
   accounts?: FormerOfferAccount[];
-  /** It has one now. ignore_former opens that instead of a new one, and take_back takes it from there. */
+  /** It has one now. ignore_former opens that instead of a new one, and reclaim takes it from there. */
   other_account?: boolean;
 }
 
@@ -7641,8 +7641,8 @@ export interface SecondFactor {
   passkey?: boolean;
   /** As in ResetSignInResponse. */
   reset_at?: number;
-  /** The second password is new, and may be a thief's. The same call with take_back removes it. */
-  take_back?: boolean;
+  /** The second password is new, and may be a thief's. The same call with reclaim removes it. */
+  reclaim?: boolean;
 }
 
 export interface ResetSignInRequest {
@@ -7691,14 +7691,14 @@ export interface ListCredentialsResponse {
   number_confirmed?: boolean;
   /** It waits, because there was no code for the old one. added_at is the end. */
   new_number?: CredentialItem;
-  former?: FormerItem;
+  former?: FormerCredentialItem;
   /** With `former`, it may not be among the credentials. */
   anchor?: CredentialItem;
-  take_back?: TakeBackItem;
+  reclaim?: ReclaimItem;
 }
 
-/** A FormerItem says that the anchor was replaced or removed, or put behind a second password. */
-export interface FormerItem {
+/** A FormerCredentialItem says that the anchor was replaced or removed, or put behind a second password. */
+export interface FormerCredentialItem {
   /** Unix milliseconds, like until. */
   left_at?: number;
   /** It can take the account back. */
@@ -7710,10 +7710,10 @@ export interface FormerItem {
 }
 
 /**
- * A TakeBackItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
+ * A ReclaimItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
  * can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
  */
-export interface TakeBackItem {
+export interface ReclaimItem {
   /** Unix milliseconds. */
   at?: number;
   /** This device has asked for it, and stays signed in. */
@@ -7722,7 +7722,7 @@ export interface TakeBackItem {
 
 export interface CredentialItem {
   id?: number;
-  way?: CredentialWay;
+  method?: CredentialMethod;
   label?: string;
   /** Unix milliseconds. */
   added_at?: number;
@@ -7836,13 +7836,13 @@ export interface StopNewNumberRequest {
 
 export type StopNewNumberResponse = Record<string, never>;
 
-export interface StopTakeBackRequest {
+export interface StopReclaimRequest {
   proof?: Proof;
   /** That has got the challenge from SignIn. */
   installation?: Installation;
 }
 
-export type StopTakeBackResponse = Record<string, never>;
+export type StopReclaimResponse = Record<string, never>;
 
 export interface SecurityLogRequest {
   cursor?: string;
@@ -8009,12 +8009,12 @@ export interface AutoDeleteChanged {
  */
 export type ScheduledChanged = Record<string, never>;
 
-export interface TranslationOfferRequest {
+export interface TranslationCapabilitiesRequest {
   /** Of the texts in the reply: "en", "ru" or "zh". Default: "en". */
   language?: string;
 }
 
-export interface TranslationOfferResponse {
+export interface TranslationCapabilitiesResponse {
   /** Absent: this server does not translate. */
   translator?: Processor;
   /** Absent: it does not transcribe. */
@@ -8222,7 +8222,7 @@ export interface RestoreTribeRequest {
 
 export type RestoreTribeResponse = Record<string, never>;
 
-export interface TribeRecordsRequest {
+export interface MembershipLogRequest {
   conversation_id: number;
   /** Only the records of this person; empty: of everybody. */
   user_id?: string;
@@ -8231,7 +8231,7 @@ export interface TribeRecordsRequest {
   limit?: number;
 }
 
-export interface TribeRecordsResponse {
+export interface MembershipLogResponse {
   records?: TribeRecordItem[];
   /** Empty: this is the last page. */
   cursor?: string;
@@ -8460,7 +8460,7 @@ export interface ReportCase {
   /** Moderators do not see it, or not any more. */
   only_operator?: boolean;
   /** A report has the reason CHILD_SAFETY or ILLEGAL. */
-  grave?: boolean;
+  severe?: boolean;
   /** Moderators have removed the content. */
   removed?: boolean;
   /** The case has no copy, and shows the message for as long as it stands. */
@@ -8483,12 +8483,12 @@ export interface OperatorCase {
   /** Of the first report, in Unix milliseconds. */
   at?: number;
   /** As in ReportCase. */
-  grave?: boolean;
+  severe?: boolean;
 }
 
 /** OperatorCases counts the cases that wait for the operator. */
 export interface OperatorCases {
-  grave?: number;
+  severe?: number;
   others?: number;
 }
 

@@ -59,8 +59,8 @@ class Follower {
     if (event.type === 'Connected') return void this.ask();
     if (event.conversation !== this.conversation) return;
     if (event.type === 'AnswerEnded') this.end(event.body.question!);
-    if (event.type === 'AnswerAwaited') this.change(event.body.question!, (a) => a, event.body.assistant);
-    if (event.type !== 'AnswerPiece' || this.ended.has(event.body.question!)) return;
+    if (event.type === 'AnswerPending') this.change(event.body.question!, (a) => a, event.body.assistant);
+    if (event.type !== 'AnswerChunk' || this.ended.has(event.body.question!)) return;
     this.heard = Date.now();
     const now = this.change(event.body.question!, (a) => withPiece(a, event.body));
     if (!now || hasGap(now)) void this.ask();
@@ -85,7 +85,7 @@ class Follower {
 
   private async list() {
     const before = this.all();
-    const { answers = [] } = await call('Assistants.Answering', { conversation_id: this.conversation });
+    const { answers = [] } = await call('Assistants.OpenAnswers', { conversation_id: this.conversation });
     for (const { question = 0, assistant, asker, attempt, length } of answers)
       this.change(question, (a) => withPiece({ ...a, asker }, { attempt, offset: length }), assistant);
     for (const { question } of before.filter(

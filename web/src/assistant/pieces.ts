@@ -1,6 +1,6 @@
 // How pieces make the text of an answer. These functions change nothing.
 
-import type { AnswerPiece } from '../api/types.gen.ts';
+import type { AnswerChunk } from '../api/types.gen.ts';
 
 /** A Growing is an answer that has not ended. */
 export interface Growing {
@@ -13,7 +13,7 @@ export interface Growing {
 }
 
 /** withPiece is an answer when a piece has come. Pieces may be lost, repeated, late, or overlap. */
-export function withPiece(answer: Growing, { attempt = 0, offset = 0, text = '' }: AnswerPiece): Growing {
+export function withPiece(answer: Growing, { attempt = 0, offset = 0, text = '' }: AnswerChunk): Growing {
   if (attempt < answer.attempt) return answer;
   const now = attempt > answer.attempt ? { ...answer, attempt, text: '', length: 0 } : answer;
   const more = offset <= now.text.length ? text.slice(now.text.length - offset) : '';

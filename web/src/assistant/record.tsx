@@ -48,7 +48,7 @@ export function AssistantSettings() {
 function Uses() {
   const { items, end } = usePages<UseItem>(
     async (cursor) => {
-      const { uses = [], cursor: next } = await call('Assistants.Uses', { cursor });
+      const { uses = [], cursor: next } = await call('Assistants.Usage', { cursor });
       return { items: uses, cursor: next };
     },
     (there, more) => [...there, ...more],

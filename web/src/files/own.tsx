@@ -13,7 +13,7 @@ import { Line } from './document.tsx';
 import { download, troubleOf } from './fetch.ts';
 import { say } from './words.ts';
 
-const icons: Record<string, IconName> = { PICTURE: 'photo', SOUND: 'mic', FILM: 'play' };
+const icons: Record<string, IconName> = { IMAGE: 'photo', AUDIO: 'mic', VIDEO: 'play' };
 
 export function OwnFiles() {
   const space = useSignal<{ used_bytes?: number; quota_bytes?: number } | undefined>(undefined);

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/link.ts';
-import type { AdminAct, Content } from '../api/types.gen.ts';
+import type { AdminLogEntry, Content } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Choice, Rows } from '../look/rows.tsx';
 import { Wait } from '../look/wait.tsx';
@@ -54,7 +54,7 @@ export function AdminLog({ conversation }: { conversation: number }) {
 }
 
 function Acts({ conversation: conversation_id, whats }: { conversation: number; whats: What[] }) {
-  const { items, end, whole } = usePages<AdminAct>(
+  const { items, end, whole } = usePages<AdminLogEntry>(
     async (cursor) => {
       const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, whats, cursor, limit: 50 });
       return { items: acts, cursor: next };
@@ -78,7 +78,7 @@ function Acts({ conversation: conversation_id, whats }: { conversation: number; 
   );
 }
 
-function Act({ act }: { act: AdminAct }) {
+function Act({ act }: { act: AdminLogEntry }) {
   const what = act.what as What;
   const [by, who] = [act.by, act.user_id].map((id) => (id ? nameOf(person(id)) : say.somebody)) as [string, string];
   const setting = what === 'SETTING_CHANGED';
@@ -115,7 +115,7 @@ function Act({ act }: { act: AdminAct }) {
   );
 }
 
-function factsOf(act: AdminAct) {
+function factsOf(act: AdminLogEntry) {
   const until = act.until ? say.until(moment(act.until)) : '';
   switch (act.what) {
     case 'JOINED':

@@ -4,8 +4,8 @@ import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../
 import { rank } from '../store/dialog.ts';
 
 export const everyday = [
-  'SEND_PICTURES',
-  'SEND_FILMS',
+  'SEND_IMAGES',
+  'SEND_VIDEOS',
   'SEND_VOICE',
   'SEND_FILES',
   'SEND_POLLS',

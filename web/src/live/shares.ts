@@ -26,7 +26,7 @@ const heard = { count: 0, last: new Map<string, number>() };
 
 async function ask(conversation: number, through: number) {
   const before = heard.count;
-  const { live = [] } = await call('Live.Now', { conversation_id: conversation }).catch((no: Refused) => {
+  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: Refused) => {
     if (no.code !== 'not_found' && no.code !== 'denied') throw no;
     return { live: [] }; // They are no longer there.
   });

@@ -22,7 +22,7 @@ const times = [15 * 60, 3600, 8 * 3600, 24 * 3600];
 
 export function Start({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const most = own.value.most_seconds ?? 0;
+  const most = own.value.max_seconds ?? 0;
   const seconds = useSignal(times[0]!);
   const [asking, busy, trouble] = [useSignal(false), useSignal(false), useSignal('')];
   const wanted = useRef(true); // A fix that comes after the sheet was closed is not used.

@@ -40,7 +40,7 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
         {say.joinToAnswer}
       </button>
     );
-  if (mine.state === 'TURNED_AWAY')
+  if (mine.state === 'REMOVED_BY_ORGANISER')
     return (
       <p class="notice" role="status">
         <Icon name="block" />

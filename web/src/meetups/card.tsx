@@ -244,7 +244,7 @@ function Who({ g, renew }: Live) {
   const [{ value: people }, again] = useAsked(
     async () =>
       g.member && going
-        ? ((await call('Meetups.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
+        ? ((await call('Meetups.Attendees', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
         : [],
     () => false,
     [],

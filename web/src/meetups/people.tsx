@@ -23,10 +23,10 @@ import { say } from './words.ts';
 const early = 12 * hour;
 
 const counts = { GOING: 'going', WAITING: 'waiting', MAYBE: 'maybe' } as const;
-type State = keyof typeof counts | 'TURNED_AWAY';
+type State = keyof typeof counts | 'REMOVED_BY_ORGANISER';
 
 /** counted is how many have a state. Those who were turned away are only listed. */
-const counted = (g: MeetupItem, state: State) => (state === 'TURNED_AWAY' ? undefined : (g[counts[state]] ?? 0));
+const counted = (g: MeetupItem, state: State) => (state === 'REMOVED_BY_ORGANISER' ? undefined : (g[counts[state]] ?? 0));
 
 /** Deed is how the organiser does something here: it is said in the sheet, which hides what the page says. */
 type Deed = (work: Promise<Outcome | void>) => Promise<boolean>;
@@ -48,7 +48,7 @@ function People({ g: first, renew }: Live) {
     async () =>
       Boolean(
         first.organises &&
-          (await call('Meetups.People', { conversation_id, seq, date, state: 'TURNED_AWAY', limit: 1 })).people
+          (await call('Meetups.Attendees', { conversation_id, seq, date, state: 'REMOVED_BY_ORGANISER', limit: 1 })).people
             ?.length,
       ),
     (event) => touches(event, conversation_id, seq),
@@ -72,7 +72,7 @@ function People({ g: first, renew }: Live) {
   const states = (Object.keys(counts) as State[]).filter(
     (s) => s !== 'WAITING' || (g.organises && (g.seats || g.waiting)),
   );
-  if (refused.value || state.value === 'TURNED_AWAY') states.push('TURNED_AWAY');
+  if (refused.value || state.value === 'REMOVED_BY_ORGANISER') states.push('REMOVED_BY_ORGANISER');
   return (
     <Sheet title={g.organises ? say.guestList : say.whoComes}>
       <div class="door">
@@ -101,7 +101,7 @@ function People({ g: first, renew }: Live) {
                 state.value = s;
               }}
             >
-              {say.lists[s]} {s !== 'TURNED_AWAY' && <span class="num">{number(counted(g, s)!)}</span>}
+              {say.lists[s]} {s !== 'REMOVED_BY_ORGANISER' && <span class="num">{number(counted(g, s)!)}</span>}
             </button>
           ))}
         </div>
@@ -164,7 +164,7 @@ function ByCode({ g, does }: { g: MeetupItem; does: Deed }) {
 function List({ g, state, does }: { g: MeetupItem; state: State; does: Deed }) {
   const { conversation_id = 0, seq, date } = g;
   const { list, again, more } = useListed(
-    (cursor) => call('Meetups.People', { conversation_id, seq, date, state, cursor, limit: 100 }),
+    (cursor) => call('Meetups.Attendees', { conversation_id, seq, date, state, cursor, limit: 100 }),
     (r) => r.people,
     (event) => touches(event, conversation_id, seq),
     (p) => p.user_id,
@@ -234,7 +234,7 @@ function Row({
   };
   const turnAway = (undo: boolean) =>
     act(async () => {
-      await post('Meetups.TurnAway', {
+      await post('Meetups.RemoveAttendee', {
         conversation_id: g.conversation_id!,
         seq: g.seq,
         date: g.date,
@@ -272,7 +272,7 @@ function Row({
           </button>
         )
       )}
-      {isOn(g) && state === 'TURNED_AWAY' && (
+      {isOn(g) && state === 'REMOVED_BY_ORGANISER' && (
         <button class="button little" aria-label={say.letBackThem(name)} onClick={() => turnAway(true)}>
           {say.letBack}
         </button>

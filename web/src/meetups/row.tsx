@@ -63,7 +63,7 @@ export function standing(g: MeetupItem): string {
   if (g.cancelled) return say.calledOff;
   if (isOver(g)) return dotted(say.over, going && say.went(going));
   if (state === 'WAITING') return dotted(say.full, say.youWait(place));
-  if (state === 'TURNED_AWAY') return say.turnedAway;
+  if (state === 'REMOVED_BY_ORGANISER') return say.turnedAway;
   const own = g.organises ? say.youOrganise : state === 'GOING' ? say.youGo : state === 'MAYBE' && say.youMay;
   return own ? dotted(own, going && say.going(going)) : dotted(going ? say.going(going) : say.nobodyYet, room(g));
 }

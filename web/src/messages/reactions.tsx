@@ -48,7 +48,7 @@ hear((event) => {
   const { conversation } = event;
   if (event.type === 'Connected') for (const [id, seqs] of asked) anew(id, [...seqs].slice(-120));
   if (!conversation || !known.has(conversation)) return;
-  if (event.type === 'ReactionsNow') {
+  if (event.type === 'ReactionCountsChanged') {
     if (event.by === me.value) return anew(conversation, [event.body.seq!]); // On another device: mine have changed.
     const there = of(conversation);
     there.value = new Map(there.value).set(event.body.seq!, {

@@ -105,7 +105,7 @@ function useNow() {
 
 /** Sharing has the same first button whether they are shown or not, so that it keeps the focus. */
 function Sharing({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
-  const { most_minutes: most = usualTime, until = 0, next_at, here } = state;
+  const { max_minutes: most = usualTime, until = 0, next_at, here } = state;
   const usual = Math.min(usualTime, most);
   const waits = Boolean(busy.value) || hiding.value;
   const choose = (e: Event, name: (time: string) => string, act: (minutes: number) => void) =>

@@ -42,7 +42,7 @@ export const nearby = mine<NearbyStateResponse | undefined>({
     since?.add(state);
     return state;
   },
-  after: (there, deed) => (ends(deed) ? { offered: there?.offered, most_minutes: there?.most_minutes } : there),
+  after: (there, deed) => (ends(deed) ? { offered: there?.offered, max_minutes: there?.max_minutes } : there),
 });
 
 type Done = Pick<Sending, 'method' | 'request'>;

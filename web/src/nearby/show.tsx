@@ -40,8 +40,8 @@ export const showAgain = () =>
   attempt(() =>
     showHere(
       () => {
-        const { until = 0, most_minutes = 0 } = nearby.value ?? {};
-        return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), most_minutes);
+        const { until = 0, max_minutes = 0 } = nearby.value ?? {};
+        return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), max_minutes);
       },
       () => Boolean(nearby.value?.area),
     ),

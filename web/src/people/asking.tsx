@@ -40,7 +40,7 @@ export const asking = (id: string) => () => {
     e.preventDefault();
     busy.value = true;
     try {
-      const { wrong } = await pending.does('Friends.Ask', {
+      const { wrong } = await pending.does('Friends.SendRequest', {
         user_id: id,
         text: text.value.trim(),
         answers: questions.map((_, i) => answers.value[i]?.trim() ?? ''),

@@ -1,7 +1,7 @@
 // Whom the person follows, and who wants to follow them.
 
 import { call } from '../api/link.ts';
-import type { AskingFollower } from '../api/types.gen.ts';
+import type { PendingFollower } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { everyPage, mine } from '../store/mine.ts';
@@ -15,7 +15,7 @@ export const pageOf = (user: string): Dialog | undefined =>
 export const openOwn = () => openSoon(call('Pages.Open', {}));
 
 /** wanting are those who wait for the person's answer. */
-export const wanting = mine<readonly AskingFollower[]>({
+export const wanting = mine<readonly PendingFollower[]>({
   key: 'wanting to follow',
   first: [],
   events: ['FollowersChanged'],

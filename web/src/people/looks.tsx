@@ -31,7 +31,7 @@ interface Seen {
 async function look(as: Looker): Promise<Seen> {
   const question = typeof as === 'string' ? { as } : { user_id: as.id, conversation_id: await sharedGroup(as.id) };
   const [{ person: card = {} }, { decisions = [] }] = await Promise.all([
-    call('People.Look', question),
+    call('People.Preview', question),
     call('Privacy.Explain', question),
   ]);
   return { card, decisions };

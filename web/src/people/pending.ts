@@ -10,7 +10,7 @@ export function after(pending: readonly PendingFriend[], { method, request }: De
     case 'Friends.Decline':
     case 'Friends.Withdraw':
       return pending.filter((p) => p.user_id !== request.user_id);
-    case 'Friends.Ask': // Whether answers are right, only the server knows.
+    case 'Friends.SendRequest': // Whether answers are right, only the server knows.
       return request.answers?.length || pending.some((p) => p.user_id === request.user_id)
         ? pending
         : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];

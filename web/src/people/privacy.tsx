@@ -97,7 +97,7 @@ export function Privacy() {
 /** applies says whether this server has what a rule is about. */
 const applies = (act: Ruled) =>
   act === 'SEE_LIVE'
-    ? own.value.most_seconds
+    ? own.value.max_seconds
     : act === 'SHOW_TO_ASSISTANT'
       ? assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription')
       : act !== 'SEE_NEARBY' || offered.value;

@@ -37,7 +37,7 @@ export const ruling = (act: Ruled) => () => {
       rule === 'RULE_UNSPECIFIED'
         ? others
         : [...others, ...user_ids.map((user_id) => ({ user_id, allowed: rule === 'ALLOWED' }))];
-    rules.does('Privacy.Except', { act, user_ids: [...user_ids], rule }).then(ask, ask);
+    rules.does('Privacy.SetException', { act, user_ids: [...user_ids], rule }).then(ask, ask);
   };
   const now = ruleFor(act)?.audience;
   const part = (allowed: boolean) => (

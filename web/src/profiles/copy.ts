@@ -1,16 +1,16 @@
 // A copy of everything about the person. When a device asks for one, all others say so: a thief may have it.
 
 import { effect } from '@preact/signals';
-import type { ExportedResponse } from '../api/types.gen.ts';
+import type { GetExportResponse } from '../api/types.gen.ts';
 import { session } from '../api/session.ts';
 import { mine } from '../store/mine.ts';
 
 /** copy says when it can be downloaded, or when the next one can be asked for. */
-export const copy = mine<ExportedResponse>({
+export const copy = mine<GetExportResponse>({
   key: 'copy',
   first: {},
-  events: ['ExportAsked', 'ExportStopped', 'ExportTaken'],
-  ask: (call) => call('Accounts.Exported', {}),
+  events: ['ExportRequested', 'ExportStopped', 'ExportDownloaded'],
+  ask: (call) => call('Accounts.GetExport', {}),
   after: (there, { method }) => (method === 'Accounts.StopExport' ? { operator_at: there.operator_at } : there),
 });
 

@@ -11,7 +11,7 @@ export function Everything({ conversation_id }: { conversation_id: number }) {
   const now = useSignal<boolean | undefined>(undefined);
   useEffect(() => {
     if (open.value)
-      call('Push.GetEverything', { conversation_id }).then(
+      call('Push.GetNotifyAll', { conversation_id }).then(
         ({ on = false }) => {
           now.value ??= on;
         },
@@ -20,7 +20,7 @@ export function Everything({ conversation_id }: { conversation_id: number }) {
   }, [open.value]);
   const set = (on: boolean) => {
     now.value = on;
-    post('Push.SetEverything', { conversation_id, on }).catch(() => {
+    post('Push.SetNotifyAll', { conversation_id, on }).catch(() => {
       now.value = !on;
     });
   };

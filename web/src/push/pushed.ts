@@ -1,6 +1,6 @@
 /** Pushed is the server's PushNotification. No method returns it, so it is not among the generated types. */
 export interface Pushed {
-  type: 'show' | 'take_back';
+  type: 'show' | 'reclaim';
   tag: string;
   conversation_id: number;
   seq?: number;

@@ -3,7 +3,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { ExportedResponse, ExportTimes } from '../api/types.gen.ts';
+import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
 import { knock } from '../api/door.ts';
 import { open } from '../api/link.ts';
 import { random, session } from '../api/session.ts';
@@ -99,10 +99,10 @@ export const Copy = () => (
 
 /** CopyByDoor is the same for people who may not open a socket. Their rights do not depend on that. */
 export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
-  const now = useSignal<ExportedResponse | undefined>(undefined);
+  const now = useSignal<GetExportResponse | undefined>(undefined);
   const failed = (no: Error) => fails(no.message || t.notLoadedWhy);
   const refresh = () =>
-    void knock('Accounts.Exported', {}).then((reply) => {
+    void knock('Accounts.GetExport', {}).then((reply) => {
       now.value = reply;
     }, failed);
   useEffect(refresh, []);
@@ -120,14 +120,14 @@ export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
 }
 
 interface Props {
-  now: ExportedResponse;
+  now: GetExportResponse;
   online: boolean;
   refresh(): void;
   does(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
   fails(why: string): void;
 }
 
-function Card({ now: { times, again_at: again }, online, refresh, does, fails }: Props) {
+function Card({ now: { times, next_allowed_at: again }, online, refresh, does, fails }: Props) {
   const arrived = useSignal(-1);
   const ready = times && times.from! <= Date.now();
   const wait = times && !ready ? times.from! - Date.now() : 0;

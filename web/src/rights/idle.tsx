@@ -17,7 +17,7 @@ const choices = [
 
 interface Account {
   idle_days?: number;
-  usual_idle_days?: number;
+  default_idle_days?: number;
 }
 
 const account = mine<Account | undefined>({
@@ -26,12 +26,12 @@ const account = mine<Account | undefined>({
   events: [],
   ask: (call) => call('Accounts.Get', {}),
   after: (there, { method, request }) =>
-    there && method === 'Accounts.SetIdle' ? { ...there, idle_days: request.days || there.usual_idle_days } : there,
+    there && method === 'Accounts.SetIdleDays' ? { ...there, idle_days: request.days || there.default_idle_days } : there,
 });
 
 export function Idle() {
   if (!account.value) return null;
-  const { idle_days: now = 0, usual_idle_days: usual = 0 } = account.value;
+  const { idle_days: now = 0, default_idle_days: usual = 0 } = account.value;
   const usually = choices.some(([days]) => days === usual)
     ? []
     : [[usual, usual ? lasting(usual * 86_400) : say.idleNever] as const];
@@ -43,7 +43,7 @@ export function Idle() {
         hint={say.idleSays}
         now={now}
         among={among}
-        set={(days) => void account.does('Accounts.SetIdle', { days }).catch(() => {})}
+        set={(days) => void account.does('Accounts.SetIdleDays', { days }).catch(() => {})}
       />
     </Rows>
   );

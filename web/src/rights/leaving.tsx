@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { dropCookie, knock } from '../api/door.ts';
 import { call, hangUp, open, type Refused } from '../api/link.ts';
 import { forget } from '../api/session.ts';
-import type { DeletionResponse } from '../api/types.gen.ts';
+import type { DeletionPolicyResponse } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { closeSheet, Sheet } from '../look/sheet.tsx';
 import { deleted } from '../profiles/ended.ts';
@@ -30,12 +30,12 @@ async function leave() {
 const ask = () => (open.value ? call : knock);
 
 export function Leaving() {
-  const means = useSignal<DeletionResponse | undefined>(undefined);
+  const means = useSignal<DeletionPolicyResponse | undefined>(undefined);
   const typed = useSignal('');
   const refused = useSignal('');
   const busy = useSignal(false);
   useEffect(() => {
-    ask()('Accounts.Deletion', {}).then(
+    ask()('Accounts.DeletionPolicy', {}).then(
       (m) => {
         means.value = m;
       },

@@ -2,14 +2,14 @@
 
 import { signal, type Signal } from '@preact/signals';
 import { call, socket, type Refused } from '../api/link.ts';
-import type { GetRoomResponse, RoomSaid } from '../api/types.gen.ts';
+import type { GetRoomResponse, RoomMessage } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';
 
 /** A Line is something that was said or, without that, a time in which the connection was lost. */
 export interface Line {
   key: number;
   at: number;
-  said?: RoomSaid;
+  said?: RoomMessage;
 }
 
 export interface Visit {
@@ -43,7 +43,7 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
   const client = socket();
   if (!client) return () => {};
   let key = 0;
-  const add = (at: number, said?: RoomSaid) => {
+  const add = (at: number, said?: RoomMessage) => {
     lines.value = [...lines.value.slice(1 - mostLines), { key: key++, at, said }];
   };
   const learn = (news: GetRoomResponse) => {
@@ -62,12 +62,12 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
   };
   const deaf = hear((event) => {
     if (event.conversation !== conversation_id) return;
-    if (event.type === 'RoomSaid') add(event.at, event.body);
+    if (event.type === 'RoomMessage') add(event.at, event.body);
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
-    if (event.type === 'RoomCrowd') learn({ people: event.body.people });
-    if (event.type === 'RoomStandingChanged')
+    if (event.type === 'RoomOccupancy') learn({ people: event.body.people });
+    if (event.type === 'RoomStatusChanged')
       learn({ standing: event.body.kind, until: event.body.until, offered: event.body.offered });
-    if (event.type === 'RoomCrowd' || event.type === 'RoomStandingChanged') stirred.value++;
+    if (event.type === 'RoomOccupancy' || event.type === 'RoomStatusChanged') stirred.value++;
   });
   const subscription = client.newSubscription(`c:${conversation_id}`);
   subscription.on('subscribing', () => {

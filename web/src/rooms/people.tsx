@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/link.ts';
-import type { RoomStanding } from '../api/types.gen.ts';
+import type { RoomStatus } from '../api/types.gen.ts';
 import { Copy, linkTo } from '../groups/link.tsx';
 import { PersonFace } from '../look/face.tsx';
 import { Icon, type IconName } from '../look/icons.tsx';
@@ -22,10 +22,10 @@ import { say } from './words.ts';
 const mutes = [600, 24 * 3600];
 
 /** actsOn is what the person may do about somebody. */
-function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStanding) {
+function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStatus) {
   const owns = visit.about.value?.standing === 'OWNER';
-  const set = (to?: RoomStanding['kind'], seconds?: number) => () => {
-    post('Rooms.SetStanding', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(
+  const set = (to?: RoomStatus['kind'], seconds?: number) => () => {
+    post('Rooms.SetStatus', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(
       () => {
         visit.stirred.value++;
       },
@@ -53,7 +53,7 @@ function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStanding) {
   ];
 }
 
-export const personMenu = (e: Event, visit: Visit, who: RoomStanding) =>
+export const personMenu = (e: Event, visit: Visit, who: RoomStatus) =>
   openMenu(e, nameOf(person(who.user_id!)), [
     { icon: 'people', name: say.profile, act: () => void openPerson(who.user_id!) },
     ...actsOn(visit, who),
@@ -63,18 +63,18 @@ export const personMenu = (e: Event, visit: Visit, who: RoomStanding) =>
 const calm = 1000;
 
 /** People has the first pages of a list. What can be done about somebody opens in their row: a menu would be behind the sheet. */
-function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Rooms.Standings' }) {
-  const list = useSignal<{ people: RoomStanding[]; more: boolean }>({ people: [], more: false });
+function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Rooms.Statuses' }) {
+  const list = useSignal<{ people: RoomStatus[]; more: boolean }>({ people: [], more: false });
   const pages = useSignal(1);
   const opened = useSignal('');
   const asked = useRef({ at: 0, times: 0 });
   useEffect(() => {
     const load = async () => {
       const { times } = (asked.current = { at: Date.now(), times: asked.current.times + 1 });
-      const people: RoomStanding[] = [];
+      const people: RoomStatus[] = [];
       let cursor: string | undefined = '';
       for (let i = 0; i < pages.value && cursor !== undefined; i++) {
-        const page: { people?: RoomStanding[]; cursor?: string } = await call(method, {
+        const page: { people?: RoomStatus[]; cursor?: string } = await call(method, {
           conversation_id: visit.conversation_id,
           cursor,
         });
@@ -242,7 +242,7 @@ export function Settings({ visit }: { visit: Visit }) {
               </footer>
             </form>
             <h3>{say.standings}</h3>
-            <People visit={visit} method="Rooms.Standings" />
+            <People visit={visit} method="Rooms.Statuses" />
           </>
         )}
         {standing === 'OWNER' && (

@@ -144,7 +144,7 @@ function Offer({ visit: { conversation_id, about } }: { visit: Visit }) {
   const role = about.value!.offered;
   if (role !== 'ADMIN' && role !== 'OWNER') return null;
   const answer = (accept?: typeof role) => () => {
-    post('Rooms.Answer', { conversation_id, accept }).catch(() => {
+    post('Rooms.AnswerOffer', { conversation_id, accept }).catch(() => {
       about.value = { ...about.value, offered: undefined };
     });
     document.getElementById('write')?.focus();
@@ -260,7 +260,7 @@ function Speak({ visit }: { visit: Visit }) {
     e.preventDefault();
     if (!ready) return;
     text.value = '';
-    call('Rooms.Say', { conversation_id, content: { text: { text: ready } } }).catch((no: Refused) => {
+    call('Rooms.Send', { conversation_id, content: { text: { text: ready } } }).catch((no: Refused) => {
       refusal.value = no.code === 'lost' ? t.offline : no.message;
       text.value = `${ready} ${text.value}`.trim();
     });

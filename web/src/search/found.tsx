@@ -201,7 +201,7 @@ function Place({ found: { conversation_id = 0, type, name = '', members = 0 } }:
   );
 }
 
-const icons = { PICTURE: 'photo', FILM: 'play', VOICE: 'mic', FILE: 'file', LINK: 'globe', LOCATION: 'place' } as const;
+const icons = { IMAGE: 'photo', VIDEO: 'play', VOICE: 'mic', FILE: 'file', LINK: 'globe', LOCATION: 'place' } as const;
 
 /** Hit is one message. Within one chat it begins with its author, elsewhere with the chat. */
 function Hit({ hit }: { hit: FoundMessage }) {
@@ -264,4 +264,4 @@ function Hit({ hit }: { hit: FoundMessage }) {
 }
 
 const nameOfKind = (kind: keyof typeof icons) =>
-  ({ PICTURE: t.photo, FILM: t.video, VOICE: t.voice, FILE: t.file, LINK: t.link, LOCATION: t.location })[kind];
+  ({ IMAGE: t.photo, VIDEO: t.video, VOICE: t.voice, FILE: t.file, LINK: t.link, LOCATION: t.location })[kind];

@@ -2,7 +2,7 @@
 // Only store/sync.ts and the functions here write them.
 
 import { computed, signal, type Signal } from '@preact/signals';
-import type { PersonItem, PersonNamed } from '../api/types.gen.ts';
+import type { PersonItem, ContactName } from '../api/types.gen.ts';
 import { listed, isMuted, type Dialog } from './dialog.ts';
 import { follow } from './keep.ts';
 import { t } from '../text/index.ts';
@@ -145,4 +145,4 @@ const nobody: Person = { user_id: '', gone: true };
 export const nameOf = (p: Person) => whole(p.named) || ownName(p);
 /** ownName is what somebody calls themselves. */
 export const ownName = (p: Person) => (p.gone ? t.deletedAccount : whole(p) || p.username || p.user_id);
-const whole = (name?: PersonNamed) => [name?.first_name, name?.last_name].filter(Boolean).join(' ');
+const whole = (name?: ContactName) => [name?.first_name, name?.last_name].filter(Boolean).join(' ');

@@ -124,7 +124,7 @@ function happened(conversation: number, event: Event) {
     tell(event, conversation);
   });
   if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
-  if (touchesList.has(event.type) || (event.type === 'Veiled' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
+  if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
 }
 
 /** After these the server is asked how the list is now. */

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { knock } from '../api/door.ts';
 import type { Refused } from '../api/link.ts';
-import type { TranslateResponse, TranslationOfferResponse } from '../api/types.gen.ts';
+import type { TranslateResponse, TranslationCapabilitiesResponse } from '../api/types.gen.ts';
 import { load, save } from '../store/keep.ts';
 import { hear } from '../store/sync.ts';
 import { language } from '../text/index.ts';
@@ -17,8 +17,8 @@ export function chooseLanguage(code: string) {
   void save('into', code);
 }
 
-export const offer = signal<TranslationOfferResponse | undefined>(undefined);
-export const askOffer = async () => (offer.value = await knock('Translations.Offer', { language: language.value }));
+export const offer = signal<TranslationCapabilitiesResponse | undefined>(undefined);
+export const askOffer = async () => (offer.value = await knock('Translations.Capabilities', { language: language.value }));
 
 export function setAsked(now: readonly string[]) {
   asked.value = now;

@@ -25,7 +25,7 @@ export const useNewPosts = (
   what: (where: { conversation_id: number; seq: number }) => void,
 ) =>
   useHeard((event) => {
-    if ((event.type !== 'Veiled' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
+    if ((event.type !== 'Stub' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
     paced(
       () => what({ conversation_id: event.conversation!, seq: event.seq! }),
       `post ${event.conversation} ${event.seq! % 5}`,

@@ -349,7 +349,7 @@ function Case({
 function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tribe'> & { only?: string }) {
   const { items, end } = usePages<TribeRecordItem>(
     async (cursor) => {
-      const { records = [], cursor: next } = await call('Tribes.Records', { conversation_id, user_id, cursor });
+      const { records = [], cursor: next } = await call('Tribes.MembershipLog', { conversation_id, user_id, cursor });
       return { items: records, cursor: next };
     },
     (there, more) => [...there, ...more],

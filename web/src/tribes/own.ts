@@ -27,4 +27,4 @@ export const favourites = mine<readonly Favourite[]>({
 
 /** browsed records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */
 export const browsed = (conversation_id: number, seq = 0) =>
-  void call('Browsing.Note', { conversation_id, seq }).catch(() => {});
+  void call('Browsing.Record', { conversation_id, seq }).catch(() => {});

@@ -23,8 +23,8 @@ import { say } from './words.ts';
 
 const owners: Rights = [
   'SEND',
-  'SEND_PICTURES',
-  'SEND_FILMS',
+  'SEND_IMAGES',
+  'SEND_VIDEOS',
   'SEND_POLLS',
   'SEND_LINKS',
   'REACT',

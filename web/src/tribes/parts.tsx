@@ -15,7 +15,7 @@ import './tribes.css';
 export type Rights = readonly RightKind[];
 
 /** media are the types of files that they can put into a post. */
-export const media = (rights: Rights) => (rights.includes('SEND_FILMS') ? 'image/*,video/*' : 'image/*');
+export const media = (rights: Rights) => (rights.includes('SEND_VIDEOS') ? 'image/*,video/*' : 'image/*');
 
 const inFeed = () => route.value.at === 'tribes' && (route.value.path[0] ?? 'feed') === 'feed';
 

@@ -145,14 +145,14 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
   const write = (begin?: Begin) => void import('./write.tsx').then((m) => void m.write(d, rights, begin));
-  const adding = rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures;
+  const adding = rights.includes('SEND_VIDEOS') ? say.addMedia : say.addPictures;
   return (
     <div class="card prompt">
       <button class="grow" aria-haspopup="dialog" onClick={() => write()}>
         <PersonFace id={me.value} size={36} />
         {d.info?.page_of ? say.writeOnPage : say.writeToTribe}
       </button>
-      {rights.includes('SEND_PICTURES') && (
+      {rights.includes('SEND_IMAGES') && (
         <button
           class="icon"
           aria-label={adding}

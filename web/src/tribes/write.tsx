@@ -72,7 +72,7 @@ export async function write(d: Dialog, rights: Rights, { files = [], poll }: Beg
 /** Films count as pictures here, for those who may send them. */
 async function addPictures(draft: Signal<Draft>, rights: Rights, files: File[]) {
   const all = await Promise.all(files.slice(0, mostPictures + 1).map(examine));
-  const films = rights.includes('SEND_FILMS');
+  const films = rights.includes('SEND_VIDEOS');
   const fits = (f: Offered) => f.kind === 'picture' || (f.kind === 'film' && films);
   const pictures = [...draft.value.pictures, ...all.filter(fits)];
   const wrong =
@@ -118,7 +118,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
     closeSheet();
     draft.value = poll ? { ...draft.value, poll: undefined } : blank; // What was written before the poll is not lost.
   };
-  const mayAdd = !poll && rights.includes('SEND_PICTURES');
+  const mayAdd = !poll && rights.includes('SEND_IMAGES');
   const taken = (e: Event, data: DataTransfer | null) => {
     if (!data?.files.length || data.types.includes('text/html')) return;
     e.preventDefault();
@@ -186,7 +186,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
         />
         <footer class="ends">
           {mayAdd &&
-            tool('photo', rights.includes('SEND_FILMS') ? say.addMedia : say.addPictures, () =>
+            tool('photo', rights.includes('SEND_VIDEOS') ? say.addMedia : say.addPictures, () =>
               askFor(media(rights), true, (files) => void addPictures(draft, rights, files)),
             )}
           {!poll &&

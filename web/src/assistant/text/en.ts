@@ -55,8 +55,8 @@ export const en = {
     SELF_HARM: 'It sounds as if things are very hard right now.',
     UNREVIEWED: 'There is no answer, because the safety check could not be reached. Try again later.',
     WITHDRAWN: 'A permission was taken back, so this answer was dropped.',
-    NOT_AGREED: 'There is no answer, because you had not agreed to use assistants.',
-    NONE_LEFT: 'You have used up your questions for now. They come back one by one.',
+    NO_CONSENT: 'There is no answer, because you had not agreed to use assistants.',
+    QUOTA_EXCEEDED: 'You have used up your questions for now. They come back one by one.',
     BUSY: 'Your other questions are still being answered. Ask again when they are done.',
     REFUSED: 'This question cannot be answered here.',
     NO_TEXT: 'The assistant reads only text. Please write your question.',
@@ -92,7 +92,7 @@ export const en = {
     TAGS: 'Interests',
     AREA: 'The area',
     RECOMMENDATIONS: 'Recommendations',
-    MINORITY: 'That you are a minor',
+    IS_MINOR: 'That you are a minor',
   },
 
   // What it can read

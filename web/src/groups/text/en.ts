@@ -2,8 +2,8 @@ export const en = {
   parts: { requests: 'Requests', links: 'Links', roles: 'Roles', log: 'Log', permissions: 'Permissions' },
   rights: {
     SEND: 'Write',
-    SEND_PICTURES: 'Send pictures',
-    SEND_FILMS: 'Send films',
+    SEND_IMAGES: 'Send pictures',
+    SEND_VIDEOS: 'Send films',
     SEND_VOICE: 'Send voice messages',
     SEND_FILES: 'Send files',
     SEND_POLLS: 'Create polls',

@@ -4,8 +4,8 @@ export const ru: Words = {
   parts: { requests: 'Заявки', links: 'Ссылки', roles: 'Роли', log: 'Журнал', permissions: 'Права' },
   rights: {
     SEND: 'Писать',
-    SEND_PICTURES: 'Отправлять фото',
-    SEND_FILMS: 'Отправлять видео',
+    SEND_IMAGES: 'Отправлять фото',
+    SEND_VIDEOS: 'Отправлять видео',
     SEND_VOICE: 'Отправлять голосовые',
     SEND_FILES: 'Отправлять файлы',
     SEND_POLLS: 'Создавать опросы',

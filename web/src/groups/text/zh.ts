@@ -4,8 +4,8 @@ export const zh: Words = {
   parts: { requests: '申请', links: '链接', roles: '角色', log: '日志', permissions: '权限' },
   rights: {
     SEND: '发言',
-    SEND_PICTURES: '发送图片',
-    SEND_FILMS: '发送视频',
+    SEND_IMAGES: '发送图片',
+    SEND_VIDEOS: '发送视频',
     SEND_VOICE: '发送语音',
     SEND_FILES: '发送文件',
     SEND_POLLS: '发起投票',

@@ -141,7 +141,7 @@ export const en = {
   // For the organiser
   guestList: 'Guest list',
   whichAnswers: 'Which answers',
-  lists: { GOING: 'Going', WAITING: 'Waiting', MAYBE: 'Maybe', TURNED_AWAY: 'Turned away' },
+  lists: { GOING: 'Going', WAITING: 'Waiting', MAYBE: 'Maybe', REMOVED_BY_ORGANISER: 'Turned away' },
   nobody: 'Nobody',
   notAllListed: 'Some people are counted and not listed.',
   code: 'Check-in code',

@@ -140,7 +140,7 @@ export const ru: Words = {
   // For the organiser
   guestList: 'Список гостей',
   whichAnswers: 'Какие ответы',
-  lists: { GOING: 'Идут', WAITING: 'В очереди', MAYBE: 'Думают', TURNED_AWAY: 'Отказано' },
+  lists: { GOING: 'Идут', WAITING: 'В очереди', MAYBE: 'Думают', REMOVED_BY_ORGANISER: 'Отказано' },
   nobody: 'Никого',
   notAllListed: 'Некоторые учтены, но не показаны в списке.',
   code: 'Код для входа',

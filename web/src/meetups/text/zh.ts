@@ -136,7 +136,7 @@ export const zh: Words = {
   // For the organiser
   guestList: '报名名单',
   whichAnswers: '哪些回复',
-  lists: { GOING: '参加', WAITING: '候补', MAYBE: '待定', TURNED_AWAY: '已谢绝' },
+  lists: { GOING: '参加', WAITING: '候补', MAYBE: '待定', REMOVED_BY_ORGANISER: '已谢绝' },
   nobody: '没有人',
   notAllListed: '有些人计入了人数，但不在名单中显示。',
   code: '签到码',

@@ -9,8 +9,8 @@ export const en = {
     when: { name: 'When', any: 'Any time' },
   },
   kinds: {
-    PICTURE: 'Photos',
-    FILM: 'Videos',
+    IMAGE: 'Photos',
+    VIDEO: 'Videos',
     FILE: 'Files',
     LINK: 'Links',
     VOICE: 'Voice messages',

@@ -9,7 +9,7 @@ export const ru: Words = {
     kind: { name: 'Тип', any: 'Любой тип' },
     when: { name: 'Когда', any: 'За всё время' },
   },
-  kinds: { PICTURE: 'Фото', FILM: 'Видео', FILE: 'Файлы', LINK: 'Ссылки', VOICE: 'Голосовые', LOCATION: 'Геопозиции' },
+  kinds: { IMAGE: 'Фото', VIDEO: 'Видео', FILE: 'Файлы', LINK: 'Ссылки', VOICE: 'Голосовые', LOCATION: 'Геопозиции' },
   periods: { week: 'За 7 дней', month: 'За 30 дней', earlier: 'Раньше' },
 
   places: 'Группы, каналы и племена',

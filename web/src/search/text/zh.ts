@@ -9,7 +9,7 @@ export const zh: Words = {
     kind: { name: '类型', any: '所有类型' },
     when: { name: '时间', any: '任何时间' },
   },
-  kinds: { PICTURE: '照片', FILM: '视频', FILE: '文件', LINK: '链接', VOICE: '语音消息', LOCATION: '位置' },
+  kinds: { IMAGE: '照片', VIDEO: '视频', FILE: '文件', LINK: '链接', VOICE: '语音消息', LOCATION: '位置' },
   periods: { week: '最近 7 天', month: '最近 30 天', earlier: '更早' },
 
   places: '群组、频道和部落',

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/pb/carried.proto
+// source: actors/pb/peer.proto
 
 package pb
 
@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type CarriedRef struct {
+type PeerRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	Kind          Kind                   `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Kind" json:"kind,omitempty"`
@@ -30,21 +30,21 @@ type CarriedRef struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedRef) Reset() {
-	*x = CarriedRef{}
-	mi := &file_actors_pb_carried_proto_msgTypes[0]
+func (x *PeerRef) Reset() {
+	*x = PeerRef{}
+	mi := &file_actors_pb_peer_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedRef) String() string {
+func (x *PeerRef) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedRef) ProtoMessage() {}
+func (*PeerRef) ProtoMessage() {}
 
-func (x *CarriedRef) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[0]
+func (x *PeerRef) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -55,36 +55,36 @@ func (x *CarriedRef) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedRef.ProtoReflect.Descriptor instead.
-func (*CarriedRef) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{0}
+// Deprecated: Use PeerRef.ProtoReflect.Descriptor instead.
+func (*PeerRef) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *CarriedRef) GetTenant() uint32 {
+func (x *PeerRef) GetTenant() uint32 {
 	if x != nil {
 		return x.Tenant
 	}
 	return 0
 }
 
-func (x *CarriedRef) GetKind() Kind {
+func (x *PeerRef) GetKind() Kind {
 	if x != nil {
 		return x.Kind
 	}
 	return Kind_KIND_UNSPECIFIED
 }
 
-func (x *CarriedRef) GetId() uint64 {
+func (x *PeerRef) GetId() uint64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-type CarriedCall struct {
+type PeerCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
-	To            *CarriedRef            `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	To            *PeerRef               `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"` // The user for whom the call is made.
 	UserNumber    uint64                 `protobuf:"fixed64,4,opt,name=user_number,json=userNumber,proto3" json:"user_number,omitempty"`
 	Device        string                 `protobuf:"bytes,5,opt,name=device,proto3" json:"device,omitempty"`
@@ -94,21 +94,21 @@ type CarriedCall struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedCall) Reset() {
-	*x = CarriedCall{}
-	mi := &file_actors_pb_carried_proto_msgTypes[1]
+func (x *PeerCall) Reset() {
+	*x = PeerCall{}
+	mi := &file_actors_pb_peer_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedCall) String() string {
+func (x *PeerCall) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedCall) ProtoMessage() {}
+func (*PeerCall) ProtoMessage() {}
 
-func (x *CarriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[1]
+func (x *PeerCall) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,66 +119,66 @@ func (x *CarriedCall) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedCall.ProtoReflect.Descriptor instead.
-func (*CarriedCall) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{1}
+// Deprecated: Use PeerCall.ProtoReflect.Descriptor instead.
+func (*PeerCall) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *CarriedCall) GetMethod() string {
+func (x *PeerCall) GetMethod() string {
 	if x != nil {
 		return x.Method
 	}
 	return ""
 }
 
-func (x *CarriedCall) GetTo() *CarriedRef {
+func (x *PeerCall) GetTo() *PeerRef {
 	if x != nil {
 		return x.To
 	}
 	return nil
 }
 
-func (x *CarriedCall) GetUser() string {
+func (x *PeerCall) GetUser() string {
 	if x != nil {
 		return x.User
 	}
 	return ""
 }
 
-func (x *CarriedCall) GetUserNumber() uint64 {
+func (x *PeerCall) GetUserNumber() uint64 {
 	if x != nil {
 		return x.UserNumber
 	}
 	return 0
 }
 
-func (x *CarriedCall) GetDevice() string {
+func (x *PeerCall) GetDevice() string {
 	if x != nil {
 		return x.Device
 	}
 	return ""
 }
 
-func (x *CarriedCall) GetRequestId() string {
+func (x *PeerCall) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *CarriedCall) GetRequest() []byte {
+func (x *PeerCall) GetRequest() []byte {
 	if x != nil {
 		return x.Request
 	}
 	return nil
 }
 
-type CarriedEvent struct {
+type PeerEvent struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
-	Of         *CarriedRef            `protobuf:"bytes,1,opt,name=of,proto3" json:"of,omitempty"`
+	Of         *PeerRef               `protobuf:"bytes,1,opt,name=of,proto3" json:"of,omitempty"`
 	Type       uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"` // The number in the (event) option of the body's type.
 	Seq        uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`   // 0: a signal.
-	Stamp      uint64                 `protobuf:"varint,4,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Revision   uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	At         int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
 	By         string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	Body       []byte                 `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
@@ -193,26 +193,26 @@ type CarriedEvent struct {
 	Users         []uint64 `protobuf:"fixed64,15,rep,packed,name=users,proto3" json:"users,omitempty"`
 	Watchers      bool     `protobuf:"varint,16,opt,name=watchers,proto3" json:"watchers,omitempty"`
 	Leaving       uint64   `protobuf:"varint,17,opt,name=leaving,proto3" json:"leaving,omitempty"`
-	Veiled        bool     `protobuf:"varint,18,opt,name=veiled,proto3" json:"veiled,omitempty"`
+	Stub          bool     `protobuf:"varint,18,opt,name=stub,proto3" json:"stub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedEvent) Reset() {
-	*x = CarriedEvent{}
-	mi := &file_actors_pb_carried_proto_msgTypes[2]
+func (x *PeerEvent) Reset() {
+	*x = PeerEvent{}
+	mi := &file_actors_pb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedEvent) String() string {
+func (x *PeerEvent) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedEvent) ProtoMessage() {}
+func (*PeerEvent) ProtoMessage() {}
 
-func (x *CarriedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[2]
+func (x *PeerEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,166 +223,166 @@ func (x *CarriedEvent) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedEvent.ProtoReflect.Descriptor instead.
-func (*CarriedEvent) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{2}
+// Deprecated: Use PeerEvent.ProtoReflect.Descriptor instead.
+func (*PeerEvent) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *CarriedEvent) GetOf() *CarriedRef {
+func (x *PeerEvent) GetOf() *PeerRef {
 	if x != nil {
 		return x.Of
 	}
 	return nil
 }
 
-func (x *CarriedEvent) GetType() uint32 {
+func (x *PeerEvent) GetType() uint32 {
 	if x != nil {
 		return x.Type
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetSeq() uint64 {
+func (x *PeerEvent) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetStamp() uint64 {
+func (x *PeerEvent) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetAt() int64 {
+func (x *PeerEvent) GetAt() int64 {
 	if x != nil {
 		return x.At
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetBy() string {
+func (x *PeerEvent) GetBy() string {
 	if x != nil {
 		return x.By
 	}
 	return ""
 }
 
-func (x *CarriedEvent) GetBody() []byte {
+func (x *PeerEvent) GetBody() []byte {
 	if x != nil {
 		return x.Body
 	}
 	return nil
 }
 
-func (x *CarriedEvent) GetUnreadable() bool {
+func (x *PeerEvent) GetUnreadable() bool {
 	if x != nil {
 		return x.Unreadable
 	}
 	return false
 }
 
-func (x *CarriedEvent) GetClass() Class {
+func (x *PeerEvent) GetClass() Class {
 	if x != nil {
 		return x.Class
 	}
 	return Class_CLASS_UNSPECIFIED
 }
 
-func (x *CarriedEvent) GetOrdinal() uint64 {
+func (x *PeerEvent) GetOrdinal() uint64 {
 	if x != nil {
 		return x.Ordinal
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetPrev() uint64 {
+func (x *PeerEvent) GetPrev() uint64 {
 	if x != nil {
 		return x.Prev
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetAuthor() uint32 {
+func (x *PeerEvent) GetAuthor() uint32 {
 	if x != nil {
 		return x.Author
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetKeyId() uint64 {
+func (x *PeerEvent) GetKeyId() uint64 {
 	if x != nil {
 		return x.KeyId
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetAudience() bool {
+func (x *PeerEvent) GetAudience() bool {
 	if x != nil {
 		return x.Audience
 	}
 	return false
 }
 
-func (x *CarriedEvent) GetUsers() []uint64 {
+func (x *PeerEvent) GetUsers() []uint64 {
 	if x != nil {
 		return x.Users
 	}
 	return nil
 }
 
-func (x *CarriedEvent) GetWatchers() bool {
+func (x *PeerEvent) GetWatchers() bool {
 	if x != nil {
 		return x.Watchers
 	}
 	return false
 }
 
-func (x *CarriedEvent) GetLeaving() uint64 {
+func (x *PeerEvent) GetLeaving() uint64 {
 	if x != nil {
 		return x.Leaving
 	}
 	return 0
 }
 
-func (x *CarriedEvent) GetVeiled() bool {
+func (x *PeerEvent) GetStub() bool {
 	if x != nil {
-		return x.Veiled
+		return x.Stub
 	}
 	return false
 }
 
-// A CarriedEntry is an entry of a cluster's log: what one commit has written, and what clients hear of it.
-type CarriedEntry struct {
+// A PeerEntry is an entry of a cluster's log: what one commit has written, and what clients hear of it.
+type PeerEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See actors/cluster/entry.go.
-	Stamp         uint64                 `protobuf:"varint,2,opt,name=stamp,proto3" json:"stamp,omitempty"`             // 0: no Step has written anything.
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`       // 0: no Step has written anything.
 	Written       []uint64               `protobuf:"fixed64,3,rep,packed,name=written,proto3" json:"written,omitempty"` // The numbers of the entities whose rows have changed.
 	Journaled     bool                   `protobuf:"varint,4,opt,name=journaled,proto3" json:"journaled,omitempty"`
-	Outcomes      []*CarriedOutcome      `protobuf:"bytes,5,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	Outcomes      []*PeerOutcome         `protobuf:"bytes,5,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
 	Roster        []byte                 `protobuf:"bytes,6,opt,name=roster,proto3" json:"roster,omitempty"`           // The members from now on, as JSON; empty: as before.
 	Compare       []uint32               `protobuf:"varint,7,rep,packed,name=compare,proto3" json:"compare,omitempty"` // Each node adds up the rows of these shards.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedEntry) Reset() {
-	*x = CarriedEntry{}
-	mi := &file_actors_pb_carried_proto_msgTypes[3]
+func (x *PeerEntry) Reset() {
+	*x = PeerEntry{}
+	mi := &file_actors_pb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedEntry) String() string {
+func (x *PeerEntry) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedEntry) ProtoMessage() {}
+func (*PeerEntry) ProtoMessage() {}
 
-func (x *CarriedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[3]
+func (x *PeerEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -393,61 +393,61 @@ func (x *CarriedEntry) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedEntry.ProtoReflect.Descriptor instead.
-func (*CarriedEntry) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{3}
+// Deprecated: Use PeerEntry.ProtoReflect.Descriptor instead.
+func (*PeerEntry) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *CarriedEntry) GetWrites() []byte {
+func (x *PeerEntry) GetWrites() []byte {
 	if x != nil {
 		return x.Writes
 	}
 	return nil
 }
 
-func (x *CarriedEntry) GetStamp() uint64 {
+func (x *PeerEntry) GetRevision() uint64 {
 	if x != nil {
-		return x.Stamp
+		return x.Revision
 	}
 	return 0
 }
 
-func (x *CarriedEntry) GetWritten() []uint64 {
+func (x *PeerEntry) GetWritten() []uint64 {
 	if x != nil {
 		return x.Written
 	}
 	return nil
 }
 
-func (x *CarriedEntry) GetJournaled() bool {
+func (x *PeerEntry) GetJournaled() bool {
 	if x != nil {
 		return x.Journaled
 	}
 	return false
 }
 
-func (x *CarriedEntry) GetOutcomes() []*CarriedOutcome {
+func (x *PeerEntry) GetOutcomes() []*PeerOutcome {
 	if x != nil {
 		return x.Outcomes
 	}
 	return nil
 }
 
-func (x *CarriedEntry) GetRoster() []byte {
+func (x *PeerEntry) GetRoster() []byte {
 	if x != nil {
 		return x.Roster
 	}
 	return nil
 }
 
-func (x *CarriedEntry) GetCompare() []uint32 {
+func (x *PeerEntry) GetCompare() []uint32 {
 	if x != nil {
 		return x.Compare
 	}
 	return nil
 }
 
-type CarriedOutcome struct {
+type PeerOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ticket of the call; 0: no node waits for an answer.
 	Router  uint64   `protobuf:"fixed64,1,opt,name=router,proto3" json:"router,omitempty"`
@@ -458,28 +458,28 @@ type CarriedOutcome struct {
 	Message string   `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
 	Cost    []uint64 `protobuf:"varint,7,rep,packed,name=cost,proto3" json:"cost,omitempty"` // Rows, bytes, written bytes, effects and nanoseconds.
 	Awaited bool     `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // Tells are on their way to the entity.
-	Events  [][]byte `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a CarriedEvent.
+	Events  [][]byte `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a PeerEvent.
 	// For each event, 0, or which event of the entry has its audience, from 1.
 	Audiences     []uint32 `protobuf:"varint,10,rep,packed,name=audiences,proto3" json:"audiences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedOutcome) Reset() {
-	*x = CarriedOutcome{}
-	mi := &file_actors_pb_carried_proto_msgTypes[4]
+func (x *PeerOutcome) Reset() {
+	*x = PeerOutcome{}
+	mi := &file_actors_pb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedOutcome) String() string {
+func (x *PeerOutcome) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedOutcome) ProtoMessage() {}
+func (*PeerOutcome) ProtoMessage() {}
 
-func (x *CarriedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[4]
+func (x *PeerOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,108 +490,108 @@ func (x *CarriedOutcome) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedOutcome.ProtoReflect.Descriptor instead.
-func (*CarriedOutcome) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{4}
+// Deprecated: Use PeerOutcome.ProtoReflect.Descriptor instead.
+func (*PeerOutcome) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *CarriedOutcome) GetRouter() uint64 {
+func (x *PeerOutcome) GetRouter() uint64 {
 	if x != nil {
 		return x.Router
 	}
 	return 0
 }
 
-func (x *CarriedOutcome) GetNumber() uint64 {
+func (x *PeerOutcome) GetNumber() uint64 {
 	if x != nil {
 		return x.Number
 	}
 	return 0
 }
 
-func (x *CarriedOutcome) GetReply() []byte {
+func (x *PeerOutcome) GetReply() []byte {
 	if x != nil {
 		return x.Reply
 	}
 	return nil
 }
 
-func (x *CarriedOutcome) GetRefused() bool {
+func (x *PeerOutcome) GetRefused() bool {
 	if x != nil {
 		return x.Refused
 	}
 	return false
 }
 
-func (x *CarriedOutcome) GetCode() uint32 {
+func (x *PeerOutcome) GetCode() uint32 {
 	if x != nil {
 		return x.Code
 	}
 	return 0
 }
 
-func (x *CarriedOutcome) GetMessage() string {
+func (x *PeerOutcome) GetMessage() string {
 	if x != nil {
 		return x.Message
 	}
 	return ""
 }
 
-func (x *CarriedOutcome) GetCost() []uint64 {
+func (x *PeerOutcome) GetCost() []uint64 {
 	if x != nil {
 		return x.Cost
 	}
 	return nil
 }
 
-func (x *CarriedOutcome) GetAwaited() bool {
+func (x *PeerOutcome) GetAwaited() bool {
 	if x != nil {
 		return x.Awaited
 	}
 	return false
 }
 
-func (x *CarriedOutcome) GetEvents() [][]byte {
+func (x *PeerOutcome) GetEvents() [][]byte {
 	if x != nil {
 		return x.Events
 	}
 	return nil
 }
 
-func (x *CarriedOutcome) GetAudiences() []uint32 {
+func (x *PeerOutcome) GetAudiences() []uint32 {
 	if x != nil {
 		return x.Audiences
 	}
 	return nil
 }
 
-// A CarriedNote is what one node tells another outside of the log.
-type CarriedNote struct {
+// A PeerMessage is what one node tells another outside of the log.
+type PeerMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pulse         []byte                 `protobuf:"bytes,1,opt,name=pulse,proto3" json:"pulse,omitempty"` // As JSON.
-	Moves         []*CarriedMove         `protobuf:"bytes,2,rep,name=moves,proto3" json:"moves,omitempty"`
-	Signals       [][]byte               `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`    // Each is a CarriedEvent.
+	Heartbeat     []byte                 `protobuf:"bytes,1,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"` // As JSON.
+	Moves         []*PeerPresence        `protobuf:"bytes,2,rep,name=moves,proto3" json:"moves,omitempty"`
+	Signals       [][]byte               `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`    // Each is a PeerEvent.
 	After         uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`       // The entry of the log that comes before the signals.
 	Complete      bool                   `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"` // All who were connected when this stream began have been named.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedNote) Reset() {
-	*x = CarriedNote{}
-	mi := &file_actors_pb_carried_proto_msgTypes[5]
+func (x *PeerMessage) Reset() {
+	*x = PeerMessage{}
+	mi := &file_actors_pb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedNote) String() string {
+func (x *PeerMessage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedNote) ProtoMessage() {}
+func (*PeerMessage) ProtoMessage() {}
 
-func (x *CarriedNote) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[5]
+func (x *PeerMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -602,48 +602,48 @@ func (x *CarriedNote) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedNote.ProtoReflect.Descriptor instead.
-func (*CarriedNote) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{5}
+// Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
+func (*PeerMessage) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *CarriedNote) GetPulse() []byte {
+func (x *PeerMessage) GetHeartbeat() []byte {
 	if x != nil {
-		return x.Pulse
+		return x.Heartbeat
 	}
 	return nil
 }
 
-func (x *CarriedNote) GetMoves() []*CarriedMove {
+func (x *PeerMessage) GetMoves() []*PeerPresence {
 	if x != nil {
 		return x.Moves
 	}
 	return nil
 }
 
-func (x *CarriedNote) GetSignals() [][]byte {
+func (x *PeerMessage) GetSignals() [][]byte {
 	if x != nil {
 		return x.Signals
 	}
 	return nil
 }
 
-func (x *CarriedNote) GetAfter() uint64 {
+func (x *PeerMessage) GetAfter() uint64 {
 	if x != nil {
 		return x.After
 	}
 	return 0
 }
 
-func (x *CarriedNote) GetComplete() bool {
+func (x *PeerMessage) GetComplete() bool {
 	if x != nil {
 		return x.Complete
 	}
 	return false
 }
 
-// A CarriedMove says that somebody has come to a node or to a room there, or has left.
-type CarriedMove struct {
+// A PeerPresence says that somebody has come to a node or to a room there, or has left.
+type PeerPresence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
@@ -653,21 +653,21 @@ type CarriedMove struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CarriedMove) Reset() {
-	*x = CarriedMove{}
-	mi := &file_actors_pb_carried_proto_msgTypes[6]
+func (x *PeerPresence) Reset() {
+	*x = PeerPresence{}
+	mi := &file_actors_pb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CarriedMove) String() string {
+func (x *PeerPresence) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CarriedMove) ProtoMessage() {}
+func (*PeerPresence) ProtoMessage() {}
 
-func (x *CarriedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_carried_proto_msgTypes[6]
+func (x *PeerPresence) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,64 +678,63 @@ func (x *CarriedMove) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CarriedMove.ProtoReflect.Descriptor instead.
-func (*CarriedMove) Descriptor() ([]byte, []int) {
-	return file_actors_pb_carried_proto_rawDescGZIP(), []int{6}
+// Deprecated: Use PeerPresence.ProtoReflect.Descriptor instead.
+func (*PeerPresence) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *CarriedMove) GetTenant() uint32 {
+func (x *PeerPresence) GetTenant() uint32 {
 	if x != nil {
 		return x.Tenant
 	}
 	return 0
 }
 
-func (x *CarriedMove) GetUser() string {
+func (x *PeerPresence) GetUser() string {
 	if x != nil {
 		return x.User
 	}
 	return ""
 }
 
-func (x *CarriedMove) GetRoom() uint64 {
+func (x *PeerPresence) GetRoom() uint64 {
 	if x != nil {
 		return x.Room
 	}
 	return 0
 }
 
-func (x *CarriedMove) GetLeft() bool {
+func (x *PeerPresence) GetLeft() bool {
 	if x != nil {
 		return x.Left
 	}
 	return false
 }
 
-var File_actors_pb_carried_proto protoreflect.FileDescriptor
+var File_actors_pb_peer_proto protoreflect.FileDescriptor
 
-const file_actors_pb_carried_proto_rawDesc = "" +
+const file_actors_pb_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/carried.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"W\n" +
-	"\n" +
-	"CarriedRef\x12\x16\n" +
+	"\x14actors/pb/peer.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"T\n" +
+	"\aPeerRef\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.kith.v1.KindR\x04kind\x12\x0e\n" +
-	"\x02id\x18\x03 \x01(\x06R\x02id\"\xd0\x01\n" +
-	"\vCarriedCall\x12\x16\n" +
-	"\x06method\x18\x01 \x01(\tR\x06method\x12#\n" +
-	"\x02to\x18\x02 \x01(\v2\x13.kith.v1.CarriedRefR\x02to\x12\x12\n" +
+	"\x02id\x18\x03 \x01(\x06R\x02id\"\xca\x01\n" +
+	"\bPeerCall\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12 \n" +
+	"\x02to\x18\x02 \x01(\v2\x10.kith.v1.PeerRefR\x02to\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x1f\n" +
 	"\vuser_number\x18\x04 \x01(\x06R\n" +
 	"userNumber\x12\x16\n" +
 	"\x06device\x18\x05 \x01(\tR\x06device\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
-	"\arequest\x18\a \x01(\fR\arequest\"\xc6\x03\n" +
-	"\fCarriedEvent\x12#\n" +
-	"\x02of\x18\x01 \x01(\v2\x13.kith.v1.CarriedRefR\x02of\x12\x12\n" +
+	"\arequest\x18\a \x01(\fR\arequest\"\xc2\x03\n" +
+	"\tPeerEvent\x12 \n" +
+	"\x02of\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x02of\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05stamp\x18\x04 \x01(\x04R\x05stamp\x12\x0e\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1a\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12\x12\n" +
 	"\x04body\x18\a \x01(\fR\x04body\x12\x1e\n" +
@@ -751,17 +750,17 @@ const file_actors_pb_carried_proto_rawDesc = "" +
 	"\baudience\x18\x0e \x01(\bR\baudience\x12\x14\n" +
 	"\x05users\x18\x0f \x03(\x06R\x05users\x12\x1a\n" +
 	"\bwatchers\x18\x10 \x01(\bR\bwatchers\x12\x18\n" +
-	"\aleaving\x18\x11 \x01(\x04R\aleaving\x12\x16\n" +
-	"\x06veiled\x18\x12 \x01(\bR\x06veiled\"\xdb\x01\n" +
-	"\fCarriedEntry\x12\x16\n" +
-	"\x06writes\x18\x01 \x01(\fR\x06writes\x12\x14\n" +
-	"\x05stamp\x18\x02 \x01(\x04R\x05stamp\x12\x18\n" +
+	"\aleaving\x18\x11 \x01(\x04R\aleaving\x12\x12\n" +
+	"\x04stub\x18\x12 \x01(\bR\x04stub\"\xdb\x01\n" +
+	"\tPeerEntry\x12\x16\n" +
+	"\x06writes\x18\x01 \x01(\fR\x06writes\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x18\n" +
 	"\awritten\x18\x03 \x03(\x06R\awritten\x12\x1c\n" +
-	"\tjournaled\x18\x04 \x01(\bR\tjournaled\x123\n" +
-	"\boutcomes\x18\x05 \x03(\v2\x17.kith.v1.CarriedOutcomeR\boutcomes\x12\x16\n" +
+	"\tjournaled\x18\x04 \x01(\bR\tjournaled\x120\n" +
+	"\boutcomes\x18\x05 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\x12\x16\n" +
 	"\x06roster\x18\x06 \x01(\fR\x06roster\x12\x18\n" +
-	"\acompare\x18\a \x03(\rR\acompare\"\x82\x02\n" +
-	"\x0eCarriedOutcome\x12\x16\n" +
+	"\acompare\x18\a \x03(\rR\acompare\"\xff\x01\n" +
+	"\vPeerOutcome\x12\x16\n" +
 	"\x06router\x18\x01 \x01(\x06R\x06router\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05reply\x18\x03 \x01(\fR\x05reply\x12\x18\n" +
@@ -772,50 +771,50 @@ const file_actors_pb_carried_proto_rawDesc = "" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x16\n" +
 	"\x06events\x18\t \x03(\fR\x06events\x12\x1c\n" +
 	"\taudiences\x18\n" +
-	" \x03(\rR\taudiences\"\x9b\x01\n" +
-	"\vCarriedNote\x12\x14\n" +
-	"\x05pulse\x18\x01 \x01(\fR\x05pulse\x12*\n" +
-	"\x05moves\x18\x02 \x03(\v2\x14.kith.v1.CarriedMoveR\x05moves\x12\x18\n" +
+	" \x03(\rR\taudiences\"\xa4\x01\n" +
+	"\vPeerMessage\x12\x1c\n" +
+	"\theartbeat\x18\x01 \x01(\fR\theartbeat\x12+\n" +
+	"\x05moves\x18\x02 \x03(\v2\x15.kith.v1.PeerPresenceR\x05moves\x12\x18\n" +
 	"\asignals\x18\x03 \x03(\fR\asignals\x12\x14\n" +
 	"\x05after\x18\x04 \x01(\x04R\x05after\x12\x1a\n" +
-	"\bcomplete\x18\x05 \x01(\bR\bcomplete\"a\n" +
-	"\vCarriedMove\x12\x16\n" +
+	"\bcomplete\x18\x05 \x01(\bR\bcomplete\"b\n" +
+	"\fPeerPresence\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04room\x18\x03 \x01(\x06R\x04room\x12\x12\n" +
 	"\x04left\x18\x04 \x01(\bR\x04leftB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_pb_carried_proto_rawDescOnce sync.Once
-	file_actors_pb_carried_proto_rawDescData []byte
+	file_actors_pb_peer_proto_rawDescOnce sync.Once
+	file_actors_pb_peer_proto_rawDescData []byte
 )
 
-func file_actors_pb_carried_proto_rawDescGZIP() []byte {
-	file_actors_pb_carried_proto_rawDescOnce.Do(func() {
-		file_actors_pb_carried_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_pb_carried_proto_rawDesc), len(file_actors_pb_carried_proto_rawDesc)))
+func file_actors_pb_peer_proto_rawDescGZIP() []byte {
+	file_actors_pb_peer_proto_rawDescOnce.Do(func() {
+		file_actors_pb_peer_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_pb_peer_proto_rawDesc), len(file_actors_pb_peer_proto_rawDesc)))
 	})
-	return file_actors_pb_carried_proto_rawDescData
+	return file_actors_pb_peer_proto_rawDescData
 }
 
-var file_actors_pb_carried_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
-var file_actors_pb_carried_proto_goTypes = []any{
-	(*CarriedRef)(nil),     // 0: kith.v1.CarriedRef
-	(*CarriedCall)(nil),    // 1: kith.v1.CarriedCall
-	(*CarriedEvent)(nil),   // 2: kith.v1.CarriedEvent
-	(*CarriedEntry)(nil),   // 3: kith.v1.CarriedEntry
-	(*CarriedOutcome)(nil), // 4: kith.v1.CarriedOutcome
-	(*CarriedNote)(nil),    // 5: kith.v1.CarriedNote
-	(*CarriedMove)(nil),    // 6: kith.v1.CarriedMove
-	(Kind)(0),              // 7: kith.v1.Kind
-	(Class)(0),             // 8: kith.v1.Class
+var file_actors_pb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_pb_peer_proto_goTypes = []any{
+	(*PeerRef)(nil),      // 0: kith.v1.PeerRef
+	(*PeerCall)(nil),     // 1: kith.v1.PeerCall
+	(*PeerEvent)(nil),    // 2: kith.v1.PeerEvent
+	(*PeerEntry)(nil),    // 3: kith.v1.PeerEntry
+	(*PeerOutcome)(nil),  // 4: kith.v1.PeerOutcome
+	(*PeerMessage)(nil),  // 5: kith.v1.PeerMessage
+	(*PeerPresence)(nil), // 6: kith.v1.PeerPresence
+	(Kind)(0),            // 7: kith.v1.Kind
+	(Class)(0),           // 8: kith.v1.Class
 }
-var file_actors_pb_carried_proto_depIdxs = []int32{
-	7, // 0: kith.v1.CarriedRef.kind:type_name -> kith.v1.Kind
-	0, // 1: kith.v1.CarriedCall.to:type_name -> kith.v1.CarriedRef
-	0, // 2: kith.v1.CarriedEvent.of:type_name -> kith.v1.CarriedRef
-	8, // 3: kith.v1.CarriedEvent.class:type_name -> kith.v1.Class
-	4, // 4: kith.v1.CarriedEntry.outcomes:type_name -> kith.v1.CarriedOutcome
-	6, // 5: kith.v1.CarriedNote.moves:type_name -> kith.v1.CarriedMove
+var file_actors_pb_peer_proto_depIdxs = []int32{
+	7, // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
+	0, // 1: kith.v1.PeerCall.to:type_name -> kith.v1.PeerRef
+	0, // 2: kith.v1.PeerEvent.of:type_name -> kith.v1.PeerRef
+	8, // 3: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
+	4, // 4: kith.v1.PeerEntry.outcomes:type_name -> kith.v1.PeerOutcome
+	6, // 5: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
 	6, // [6:6] is the sub-list for method output_type
 	6, // [6:6] is the sub-list for method input_type
 	6, // [6:6] is the sub-list for extension type_name
@@ -823,9 +822,9 @@ var file_actors_pb_carried_proto_depIdxs = []int32{
 	0, // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_actors_pb_carried_proto_init() }
-func file_actors_pb_carried_proto_init() {
-	if File_actors_pb_carried_proto != nil {
+func init() { file_actors_pb_peer_proto_init() }
+func file_actors_pb_peer_proto_init() {
+	if File_actors_pb_peer_proto != nil {
 		return
 	}
 	file_actors_pb_options_proto_init()
@@ -833,17 +832,17 @@ func file_actors_pb_carried_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_carried_proto_rawDesc), len(file_actors_pb_carried_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_peer_proto_rawDesc), len(file_actors_pb_peer_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_actors_pb_carried_proto_goTypes,
-		DependencyIndexes: file_actors_pb_carried_proto_depIdxs,
-		MessageInfos:      file_actors_pb_carried_proto_msgTypes,
+		GoTypes:           file_actors_pb_peer_proto_goTypes,
+		DependencyIndexes: file_actors_pb_peer_proto_depIdxs,
+		MessageInfos:      file_actors_pb_peer_proto_msgTypes,
 	}.Build()
-	File_actors_pb_carried_proto = out.File
-	file_actors_pb_carried_proto_goTypes = nil
-	file_actors_pb_carried_proto_depIdxs = nil
+	File_actors_pb_peer_proto = out.File
+	file_actors_pb_peer_proto_goTypes = nil
+	file_actors_pb_peer_proto_depIdxs = nil
 }
