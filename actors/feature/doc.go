@@ -69,7 +69,7 @@
 //
 // # The behaviour
 //
-// The variable Feature lists the parts: Command, Query, Before, After, FollowedBy, Verify. The only other
+// The variable Feature lists the parts: Command, Query, Before, After, ConsumedBy, Verify. The only other
 // variables are tables and limits. All state is in rows.
 //
 //	var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{entity.Command(vote), entity.After(revoked)}}
@@ -86,12 +86,12 @@
 //			return &pb.PollVoteResponse{}, nil // Nothing changes, so there is no event.
 //		}
 //		votes.Put(tx, key, &pb.PollVote{Options: req.Options}) // 2. Change rows, emit the event, reply.
-//		return &pb.PollVoteResponse{Seq: tx.EmitUnsigned(&pb.PollVoted{Seq: req.Seq})}, nil
+//		return &pb.PollVoteResponse{Seq: tx.EmitAnonymous(&pb.PollVoted{Seq: req.Seq})}, nil
 //	}
 //
 // Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
 //
-// Create a limit that tenants may change with policy.NewInt, NewSpan or NewSwitch (see
+// Create a limit that tenants may change with policy.NewInt, NewDuration or NewBool (see
 // pins.go). This adds it to the configuration; `go test ./internal/config -run TestTheTable -rewrite`
 // adds it to docs/policy.md. Every other limit is a constant with a unit and a reason.
 //
@@ -111,12 +111,12 @@
 //
 //	tx.WaitUntil(tx.Latest().Add(wait), wait, req)            ends a wait that protects somebody, which no restore or wrong clock may shorten
 //	tx.TellAt(pb.PollKey{Seq: seq}.AppendTo(nil), when, req)  sends a command to its own entity at a time; it may run early; the same key replaces it
-//	tx.CancelTold(key, &pb.PollTimeOutRequest{})              cancels that command
+//	tx.CancelTimer(key, &pb.PollTimeOutRequest{})              cancels that command
 //	tx.Tell(entity.User(tenant, id), req)                     sends a command to another entity; it takes effect exactly once
 //	tx.Continue(req)                                          continues long work in another Step; the request contains the position
 //	tx.TellAt(key, tx.Soon(), req)                            the same for work that people can begin again and again: the latest replaces the others
-//	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalUnsigned leaves out its author
-//	tx.EmitLast(event, user), tx.EmitUnsigned(event)          emits the last event that a user receives; emits an event without its author
+//	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalAnonymous leaves out its author
+//	tx.EmitLast(event, user), tx.EmitAnonymous(event)          emits the last event that a user receives; emits an event without its author
 //	tx.Spend(quota)                                           limits the rate of a command that only signals (see rooms)
 //	user.SpendQuota(tx, name, ration, n)                           limits what one person does in a day, in all conversations together
 //	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it
@@ -140,13 +140,13 @@
 //     they may read the messages of their time. Others get conversation.ErrNotFound.
 //   - To allow something, ask conversation.Require or Can for a right, and do not compare ranks. In the comments under a post,
 //     RequireMember refuses everybody, so only commands that need a right work there.
-//   - A post may be hidden from a member. Read messages only through the caller's Reach, and put nothing of one into
+//   - A post may be hidden from a member. Read messages only through the caller's ReadScope, and put nothing of one into
 //     an event unless conversation.AllMayRead says so.
 //   - conversation.Message checks that the caller may see a message. It may be Revoked.
 //   - Events are permanent, and all current members receive them. Data that must be deleted
 //     with a message, or that new members must not see, belongs in rows that clients query.
 //   - People who were away must not see what others did to a message meanwhile. Store the
-//     event's seq in the row, and check that the viewer's Reach Covers it (see reactions).
+//     event's seq in the row, and check that the viewer's ReadScope Covers it (see reactions).
 //   - Delete rows about a message together with it: in After(MessageRevoked) and, with
 //     DeleteRange from conversation.FirstDeleted on, in After(MessagesExpired).
 //   - Your own type of content is a part, conversation.Content. Its rules say what clients may
@@ -184,7 +184,7 @@
 //	copied   PollVote  options                            what people get of an exported table of a conversation, and above it why (copies_test.go)
 //
 // The crash simulation calls every method with random values, and must write into each table. If yours rarely succeed, set
-// useful values in the Trial of the Feature (see polls.go).
+// useful values in the SimHints of the Feature (see polls.go).
 //
 //	make feature ONLY=polls                                               generates, and runs the tests that every feature has to pass
 //	go test ./test/features -run 'TestCrash$' -for 20s -v                how often each method succeeded

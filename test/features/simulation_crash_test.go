@@ -105,7 +105,7 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 		run(seed)
 	}
 	if len(missing) > 0 {
-		t.Fatalf("%d simulations did not cover %v: add useful values to the Trial of their features", maxSeeds, missing)
+		t.Fatalf("%d simulations did not cover %v: add useful values to the SimHints of their features", maxSeeds, missing)
 	}
 	mutanttest.UpdateSeeds(t, "coverage", greedyCover(want, covered)...)
 }
