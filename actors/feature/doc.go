@@ -1,24 +1,51 @@
-// Package feature contains the features of the server. This page explains how to add one.
+// Package feature lists the server's features. This page explains how to add one, with polls as the
+// example.
 //
-// A feature is a folder, and a line in feature.go (with its import):
+// # What a feature touches
+//
+// Each feature has a folder, and an entry in [All]:
 //
 //	actors/feature/polls/polls.proto   the API: methods, events and tables
 //	actors/feature/polls/polls.go      the behaviour
-//	actors/feature/polls/polls.txt     a script that shows and tests it
-//	actors/feature/polls/polls.seen    who sees and notices what
+//	actors/feature/polls/polls.txt     a test script of calls and replies
+//	actors/feature/polls/polls.seen    the expected visibility of its data
 //
-// Follow the order of this page, and then run `make feature ONLY=polls`: each failure says what is missing. Besides these, you write
+// The folder is only part of the work. Albums, meetups, rooms and assistants each began with 5 to
+// 10 source files in their folder, and changed 20 to 28 elsewhere. Nearly every feature updates:
 //
-//	internal/legal/words/{ru,zh}.txt    the words of new tables, which people read in the copy of their data
-//	test/clients/transports_test.go    a row in `trials` for each method with a conversation_id; only `make clients` checks it
-//	web/src/text/refusals.json    the refusals that a screen shows
-//	docs/, CHANGELOG.md           what it promises, in its guide; and one line
-//	DECISIONS.md                  why, if you had to change what features share
+//	actors/pb/testdata/numbers.golden   its event and table numbers
+//	internal/legal/words/{ru,zh}.txt    translations of its tables, for data exports
+//	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
+//	test/features/polls_test.go         tests that a script cannot express
+//	docs/, CHANGELOG.md                 its guide, and a changelog entry
+//
+// Depending on what it does, it also changes:
+//
+//	actors/conversation                 visibility rules, rights, and tables that features share
+//	actors/user                         privacy rules, and shared tables of a user
+//	actors/sim                          the oracle's independent model of those rules
+//	actors/mutant                       a deliberate bug that the simulation must find
+//	actors/feature/webhooks             the list of delivered events, and checks of user text
+//	actors/feature/notices, push        notification reasons and texts
+//	actors/feature/files, tribes        access to files outside messages; abuse reports
+//	actors/feature/search, discovery    content that must be searchable
+//	internal/service                    any I/O, such as requests to other servers
+//	internal/server, internal/config    starting, reloading, stopping and configuring that service
+//	gateway/httpapi                     HTTP routes that are not methods
+//	actors/architecture_test.go         the allowed imports of a new package
+//	web/src                             screens; text/refusals.json translates errors
+//	docs/decisions                      the reasons for a change to shared code
+//
+// Take care with webhooks. User text that is not part of a message needs its own hook in
+// webhooks/check.go. Without one, the text silently bypasses the tenant's check.
+//
+// Follow this page in order, then run `make feature ONLY=polls`. Each failure says what is missing.
+// The `trials` table is checked separately, by `make clients`.
 //
 // # The API
 //
-// Copy the first lines of polls.proto. actors/pb/options.proto explains every option. All
-// .proto files share one package, so name messages after the feature: ListPollsRequest.
+// Copy the header of polls.proto. actors/pb/options.proto documents every option. All .proto files
+// share one package, so include the feature in message names: ListPollsRequest.
 //
 //	service Polls {
 //	  rpc Vote(PollVoteRequest) returns (PollVoteResponse) {
@@ -32,174 +59,204 @@
 //	message PollVote {
 //	  option (table) = {
 //	    number: 0x92 since: 1
-//	    key: [SEQ, MEMBER] life: WITH_MESSAGE erase: KEEP
+//	    key: [SEQ, MEMBER] retention: WITH_MESSAGE erase: KEEP
 //	    purpose: "to count each person once"
 //	    export: "conversations/<id>/polls"
 //	  };
 //	  repeated uint32 options = 1;
 //	}
 //
-// Rules:
+// Methods:
 //
-//   - A method runs on one entity: a USER(the caller, unless `to` names another) or a
-//     CONVERSATION. There, `to` names the field with its id, `creates` makes a new one, and
-//     `pair` finds that of two people. Clients cannot call internal methods.
-//   - A server key can call every method as a user. With as_tenant it can also call it in nobody's
-//     name: the caller is then an owner without a member number (see Messages.Send).
-//   - The request of a command has a string request_id, with which the kernel recognises
-//     retries, unless it is unnoted (see nearby.proto). A query has none, and has option idempotency_level = NO_SIDE_EFFECTS.
-//   - If any member can cause many tells with a method, give it yields: true. While tells pile up it is refused, and its timers wait.
-//   - An event contains what a client needs to update its screen. Use HISTORY for messages,
-//     CHANGE for changes that rows also contain, and SIGNAL for events that may be lost.
-//   - Rows that are not needed for ever name the field with their time and the policy key with how
-//     long they stay: life: WITH_ENTITY at: "connected_at" keep: "device_ttl". They are deleted
-//     for you.
-//   - Rows refer to people by member number. After an erasure, it refers to nobody.
-//   - People read the purpose and the last part of export in the list of what is stored about
-//     them, and the names of fields in the copy of their data. Translate them in internal/legal/words.
-//     A field that says what somebody else has decided needs [(withheld) = true], and a row whose
-//     existence says it has no export.
-//   - Numbers are permanent. Use the next free block of 16 for events and of 8 for tables.
-//     actors/pb/testdata/numbers.golden lists the numbers in use.
-//   - Each method for clients and each event has a comment, which /docs shows. Their events, refusals
-//     and limits are read from your Go code and your script: run `make generate` again when these change.
-//   - since is the value of entity.Contract: 1 until the first release.
+//   - A method runs on one entity. A USER method runs on the caller, unless `to` names another
+//     user. For a CONVERSATION, `to` names the field with its id, `creates` makes a new one, and
+//     `pair` selects the direct conversation of two users. Clients cannot call internal methods.
+//   - A server key can call a method as any user. With as_tenant it can also call it as the tenant,
+//     which acts as an owner without a member number (see Messages.Send).
+//   - A command's request has a string request_id, which makes retries idempotent. Opt out with
+//     no_request_id (see nearby.proto). A query has no request_id, and sets idempotency_level =
+//     NO_SIDE_EFFECTS.
+//   - Set yields: true if any member can cause many tells with the method. Under backpressure the
+//     server then rejects the method and delays its timers.
+//   - Document every public method and event: /docs shows the comments. It extracts events, errors
+//     and limits from your Go code and script, so run `make generate` when those change.
+//
+// Events and tables:
+//
+//   - An event carries the data that a client needs to update its screen. Use class HISTORY for
+//     messages, CHANGE for changes that rows also hold, and SIGNAL for events that may be lost.
+//   - For rows with a TTL, name their time field and the policy key: retention: WITH_ENTITY at:
+//     "connected_at" keep: "device_ttl". The kernel deletes expired rows.
+//   - Refer to users by member number. Erasure unlinks the number from the user.
+//   - Users see a table's purpose, the last element of its export path, and its field names.
+//     Translate them in internal/legal/words.
+//   - Mark a field that reveals another user's decision with [(withheld) = true]. If the existence
+//     of a row reveals it, do not export the table.
+//   - Numbers are permanent. Take the next free block of 16 for events and of 8 for tables.
+//     actors/pb/testdata/numbers.golden lists those in use.
+//   - Set since to entity.Contract, which is 1 until the first release.
 //
 // Then run `make generate`, and accept the new numbers with `go test ./actors/pb -rewrite`.
 //
 // # The behaviour
 //
-// The variable Feature lists the parts: Command, Query, Before, After, ConsumedBy, Verify. The only other
-// variables are tables and limits. All state is in rows.
+// The variable Feature lists the feature's parts: Command, Query, Before, After, ConsumedBy and
+// Verify. All state is in rows, so the only other package variables are tables and settings.
 //
-//	var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{entity.Command(vote), entity.After(revoked)}}
+//	var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
+//		entity.Command(vote),
+//		entity.After(onMessageRevoked),
+//	}}
 //
-//	var votes = entity.TableBy[pb.PollVoteKey]() // For a table with one row: entity.OneRow[pb.Profile]().
+//	var votes = entity.TableBy[pb.PollVoteKey]() // For a single row: entity.OneRow[pb.Profile]().
 //
 //	func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
-//		me, err := conversation.RequireMember(tx) // 1. Check the caller, then the request.
+//		// 1. Check the caller, then the request.
+//		me, err := conversation.RequireMember(tx)
 //		if err != nil {
 //			return nil, err
 //		}
 //		key := pb.PollVoteKey{Seq: req.Seq, Member: me.Number}
 //		if old, _ := votes.Get(tx, key); slices.Equal(old.GetOptions(), req.Options) {
-//			return &pb.PollVoteResponse{}, nil // Nothing changes, so there is no event.
+//			return &pb.PollVoteResponse{}, nil // No change, so no event.
 //		}
-//		votes.Put(tx, key, &pb.PollVote{Options: req.Options}) // 2. Change rows, emit the event, reply.
+//		// 2. Write rows, emit the event, and reply.
+//		votes.Put(tx, key, &pb.PollVote{Options: req.Options})
 //		return &pb.PollVoteResponse{Seq: tx.EmitAnonymous(&pb.PollVoted{Seq: req.Seq})}, nil
 //	}
 //
-// Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
-//
-// Create a limit that tenants may change with policy.NewInt, NewDuration or NewBool (see
-// pins.go). This adds it to the configuration; `go test ./internal/config -run TestTheTable -rewrite`
-// adds it to docs/policy.md. Every other limit is a constant with a unit and a reason.
-//
-// Whatever leaves the server, or needs more than the rows of one entity, is done by a follower: it
-// gets the events that you name in entity.ConsumedBy after they are durable, at least once and in
-// order, and must not delay anybody. package host runs it; internal/service/webhooks is an example. One follower
-// keeps an entity.Index, which queries can read (see search/index.go).
-//
-// Messages are pushed by themselves, and search finds their conversation.PlainText. To tell one person of something else in a tribe
-// or on a page, call conversation.Notify with a new PostNotice.Why, and give that a phrase in push/notices.go.
-//
-// Data of a person that the feature does not need for messages requires their consent. Declare
-// what it is for with policy.NewPurpose, ask user.Consented in each command that stores or uses
-// the data, and delete it in After(ConsentWithdrawn).
+// Name a handler after its method, and a hook after its event or request: onMessageRevoked,
+// beforeForgetPerson. Each key prefix has a generated constructor, so votes.Scan(tx,
+// pb.PollVoteBySeq(seq)) reads one poll's votes in order.
 //
 // A command can also call:
 //
-//	tx.WaitUntil(tx.Latest().Add(wait), wait, req)            ends a wait that protects somebody, which no restore or wrong clock may shorten
-//	tx.TellAt(pb.PollKey{Seq: seq}.AppendTo(nil), when, req)  sends a command to its own entity at a time; it may run early; the same key replaces it
-//	tx.CancelTimer(key, &pb.PollTimeOutRequest{})              cancels that command
-//	tx.Tell(entity.User(tenant, id), req)                     sends a command to another entity; it takes effect exactly once
-//	tx.Continue(req)                                          continues long work in another Step; the request contains the position
-//	tx.TellAt(key, tx.Soon(), req)                            the same for work that people can begin again and again: the latest replaces the others
-//	tx.Signal(event), tx.SignalTo(users, event)               sends an event that may be lost; tx.SignalAnonymous leaves out its author
-//	tx.EmitLast(event, user), tx.EmitAnonymous(event)          emits the last event that a user receives; emits an event without its author
-//	tx.Spend(quota)                                           limits the rate of a command that only signals (see rooms)
-//	user.SpendQuota(tx, name, ration, n)                           limits what one person does in a day, in all conversations together
-//	tx.DropMessages(from, through)                            deletes messages from the log; also emit an event about it
-//	table.DeleteAll(tx, prefix), table.DeleteRange(…)         deletes many rows with one write
-//	entity.Ask, entity.AskAll                                 queries other entities; hooks and queries can do this, too
+//	tx.Tell(entity.User(tenant, id), req)   sends a command to another entity, exactly once
+//	tx.TellAt(key, when, req)               sets or replaces a timer, which may fire early
+//	tx.CancelTimer(key, req)                cancels a timer
+//	tx.WaitUntil(tx.MaxNow().Add(d), d, req)
+//	                                        enforces a delay that no restore or clock error shortens
+//	tx.Continue(req)                        continues a long job in a new Step; req has the cursor
+//	tx.TellAt(key, tx.Soon(), req)          does the same for a job that users can restart
+//	tx.Signal(e), tx.SignalTo(users, e)     sends an event that may be lost
+//	tx.EmitAnonymous, tx.SignalAnonymous    omit the event's author
+//	tx.EmitLast(e, user)                    emits the last event that a user receives
+//	tx.Spend(quota)                         rate-limits a command that only signals (see rooms)
+//	user.SpendQuota(tx, name, quota, n)     applies a user's daily quota across conversations
+//	tx.DropMessages(from, through)          deletes messages from the log; also emit an event
+//	table.DeleteAll, table.DeleteRange      delete many rows with one write
+//	entity.Ask, entity.AskAll               query other entities, also from hooks and queries
 //
-// A command that calls Ask runs again from its beginning when the replies have arrived, so ask
-// for everything at once. Replies may be some milliseconds old: store a rule that must always
-// hold in a row of the entity that enforces it. An entity cannot ask itself.
+// A command that calls Ask runs again from the start when the replies arrive, so batch your asks.
+// Replies can be milliseconds stale: keep the data for a strict invariant on the entity that
+// enforces it. An entity cannot ask itself.
 //
-// Rules:
+// Steps:
 //
-//   - A hook (Before, After) runs inside the command of another feature. If it returns an
-//     error, that command is refused. So limit its work, and refuse only if you must. A Before
-//     hook runs before the caller has been checked.
-//   - Never change a row that Get returned: Edit returns a copy for Put. A refused command
-//     changes nothing.
-//   - Use tx.Now() as the only clock. Do not use goroutines, random numbers or map order. The clock may have been ahead:
-//     then every timer runs once, and so does entity.OnClockBack.
-//   - RequireMember accepts current members. RequireReader also accepts people who have left:
-//     they may read the messages of their time. Others get conversation.ErrNotFound.
-//   - To allow something, ask conversation.Require or Can for a right, and do not compare ranks. In the comments under a post,
-//     RequireMember refuses everybody, so only commands that need a right work there.
-//   - A post may be hidden from a member. Read messages only through the caller's ReadScope, and put nothing of one into
-//     an event unless conversation.AllMayRead says so.
-//   - conversation.Message checks that the caller may see a message. It may be Revoked.
-//   - Events are permanent, and all current members receive them. Data that must be deleted
-//     with a message, or that new members must not see, belongs in rows that clients query.
-//   - People who were away must not see what others did to a message meanwhile. Store the
-//     event's seq in the row, and check that the viewer's ReadScope Covers it (see reactions).
-//   - Delete rows about a message together with it: in After(MessageRevoked) and, with
-//     DeleteRange from conversation.FirstDeleted on, in After(MessagesExpired).
-//   - Your own type of content is a part, conversation.Content. Its rules say what clients may
-//     send (see docs/example). If your feature sends it, call RequireSender,
-//     ValidateContent and Send, and prefer a text that all clients can show (see polls).
-//   - If clients give you a content to send, use conversation.AcceptContent instead: it checks their files.
-//   - Each text is stored in only one row of the log. An event that refers to it contains its
-//     seq, and the text is joined on delivery (see MessageEdited).
-//   - Strings are always valid UTF-8. You must limit their lengths.
-//   - A query can return changes since an earlier call: rows of a table with stamped: true
-//     contain their commit, and v.Stamp() is the last one (see dialogs/sync.go).
-//   - A conversation can have 100,000 members: process them in pages, with Continue. The log
-//     of a large conversation does not contain joins. Subscribers of a channel must not see
-//     each other: check conversation.HidesMembers.
-//   - Return lists in pages, with entity.ParsePage and entity.TakePage (see privacy/blocks.go). If
-//     their items contain messages, measure them with entity.EncodedSize.
-//   - When a person is erased, the kernel deletes rows as their tables say. If more must happen, add a
-//     hook: After(AccountErased) runs on the person, Before(ForgetPersonRequest) on each conversation.
-//   - The eraser follows the person's own rows to all places that know them. If you store something
-//     about somebody in another entity, and no row of theirs has it in its key, call user.AddDataLocation.
-//     A row that allows something to a user id must end with that person: see user.SyncRelation.
-//   - If rows must agree with other rows, add an entity.Verify. `kith verify` runs it.
-//   - Features do not import each other: share code in actors/conversation or actors/user.
+//   - Steps are deterministic. Use tx.Now() as the only clock, and no goroutines, random numbers or
+//     map order. If the clock was ahead and is corrected, every timer fires once, and so does
+//     entity.OnClockBack.
+//   - Never modify a row that Get returned. Edit returns a copy for Put. A failed command changes
+//     nothing.
+//   - A hook runs inside another feature's command, and its error fails that command. Keep it
+//     cheap, and reject only if you must. A Before hook runs before the caller is authorized.
+//   - Features do not import each other. Put shared code in actors/conversation or actors/user.
+//   - If rows must be consistent with each other, add an entity.Verify. `kith verify` runs it.
+//
+// Limits:
+//
+//   - Declare a limit that tenants can change with policy.NewInt, policy.NewDuration or
+//     policy.NewBool (see pins/pins.go). That adds it to the configuration, and `go test
+//     ./internal/config -rewrite` adds it to docs/policy.md. Any other limit is a constant,
+//     documented with its unit and reason.
+//   - Strings are always valid UTF-8, but you must limit their length.
+//   - A conversation can have 100,000 members. Process them in batches, with Continue. The log of a
+//     large conversation has no join events.
+//   - Paginate lists with entity.ParsePage and entity.TakePage (see privacy/blocks.go). Measure
+//     items that contain messages with entity.EncodedSize.
+//   - For incremental sync, set revisioned: true on the table. Each row then holds the revision of
+//     its commit, and v.Revision() returns the latest (see dialogs/sync.go).
+//
+// Access control:
+//
+//   - conversation.RequireMember accepts current members. conversation.RequireReader also accepts
+//     former members, who may read the messages from their membership. Other callers get
+//     conversation.ErrNotFound.
+//   - Check a right with conversation.Require or conversation.Can; do not compare ranks.
+//     RequireMember always fails in a comment thread, so only commands that check a right work
+//     there.
+//   - Read messages only through the caller's ReadScope, because a post can be hidden from a
+//     member. conversation.Message does this. The message that it returns may be revoked.
+//   - Events are permanent and go to all current members. Include message content only if
+//     conversation.AllMayRead allows it. Use rows for data that is deleted with a message or hidden
+//     from new members.
+//   - Users must not see changes made while they were not members. Store the event's seq in the
+//     row, and check that the viewer's ReadScope covers it (see reactions).
+//   - Channel subscribers must not see each other: check conversation.HidesMembers.
+//
+// Content:
+//
+//   - Declare a content type with conversation.Content, whose rules validate what clients send (see
+//     docs/example). To send it from your feature, call RequireSender, ValidateContent and Send.
+//     Prefer a text that every client can display (see polls).
+//   - For content that a client supplies, use conversation.AcceptContent instead of
+//     ValidateContent. It also checks the files.
+//   - A text is stored in one log row only. Other events refer to it by seq, and the text is joined
+//     on delivery (see MessageEdited).
+//   - Messages are pushed automatically, and search indexes their conversation.PlainText. For other
+//     notifications in a tribe or on a page, call conversation.Notify with a new PostNotice.Why,
+//     and add its text to push/notices.go.
+//
+// Consent and deletion:
+//
+//   - Personal data that messaging does not need requires consent. Declare its purpose with
+//     policy.NewPurpose, check user.Consented in each command that stores or uses it, and delete it
+//     in After(ConsentWithdrawn).
+//   - Delete a message's rows with the message: in After(MessageRevoked), and in
+//     After(MessagesExpired) with a DeleteRange that starts at conversation.FirstDeleted.
+//   - When a user is erased, the kernel deletes rows as their tables declare. For more, add a hook:
+//     After(AccountErased) runs on the user, and Before(ForgetPersonRequest) on each conversation.
+//   - Erasure finds other entities through the keys of the user's rows. If you store data about a
+//     user on an entity that no such key names, call user.AddDataLocation.
+//   - A row that grants a privilege to a user id must go when that user is erased: see
+//     user.SyncRelation.
+//
+// Steps cannot do I/O. For that, write a journal consumer in internal/service; webhooks is an
+// example. It receives the events named in entity.ConsumedBy once they are durable, at least once
+// and in order, and must not block commands. One consumer maintains an entity.Index, which queries
+// can read (see search/index.go).
 //
 // # The tests
 //
-// The script contains calls to a new server and its replies; package sim describes the format.
-// Write the calls, one rule per paragraph, with every refusal. `go test ./test/features -run
-// TestScripts -rewrite` adds the replies: check that a user would expect them.
+// A script lists calls to a fresh server, with their replies. Package sim documents the format.
+// Write the calls, one rule per paragraph, and cover every error. `go test ./test/features -run
+// TestScripts -rewrite` fills in the replies; check that a user would expect them.
 //
-// The .seen file has three kinds of lines, whose words the named tests explain:
+// The .seen file has three kinds of lines. The named files in test/features document them.
 //
-//	group    Polls.Voters  zoe zoe - - zoe - -            what a query of a conversation shows to each kind of viewer (seeing_test.go)
-//	noticed  Profiles.Change  direct member  bio: "hi"    who notices a command of a user (noticing_test.go)
-//	copied   PollVote  options                            what people get of an exported table of a conversation, and above it why (copies_test.go)
+//	# What a conversation query shows to each kind of viewer (allfeatures_visibility_test.go).
+//	group    Polls.Voters  zoe zoe - - zoe - -
+//	# Who can observe a user's command (allfeatures_observers_test.go).
+//	noticed  Profiles.Change  direct member  bio: "hi"
+//	# The exported fields of a conversation's table; say why in a comment (export_privacy_test.go).
+//	copied   PollVote  options
 //
-// The crash simulation calls every method with random values, and must write into each table. If yours rarely succeed, set
-// useful values in the SimHints of the Feature (see polls.go).
+// The crash simulation calls every method with random values, and must write to every table. If
+// your methods rarely succeed, put useful values in the Feature's SimHints (see polls/polls.go).
 //
-//	make feature ONLY=polls                                               generates, and runs the tests that every feature has to pass
-//	go test ./test/features -run 'TestCrash$' -for 20s -v                how often each method succeeded
-//	go test ./test/features -run 'TestCrash$' -seed 1 -v | grep Polls.   calls and replies of one simulation
-//	make check                                                            format, lint, generated code
+//	make feature ONLY=polls                                 generate code, and test the feature
+//	go test ./test/features -run 'TestCrash$' -for 20s -v   show how often each method succeeds
+//	go test ./test/features -run 'TestCrash$' -seed 1 -v    trace the calls of one simulation
+//	make test                                               run before each commit
 //
-// # A server of your own
+// # A custom server
 //
-// A feature that is not part of Kith runs in a server whose main function names it:
-// kith.Main(todos.Feature). Copy docs/example; Kith changes nothing else in servers/. In
-// your feature,
+// To run a feature that is not part of Kith, copy docs/example to servers/NAME. Its main function
+// registers the feature: kith.Main(todos.Feature). Such a feature follows three more rules:
 //
-//   - the .proto file has its own package, is in one folder with its generated code, and uses
-//     the full names of options: option (kith.v1.op);
-//   - the numbers of events and tables are from 0x4000 to 0x6FFF, which Kith never uses;
-//   - the names of services must not conflict with future services of Kith, because clients
-//     call methods by service and name.
+//   - Its .proto file has its own package, shares a folder with its generated code, and uses fully
+//     qualified options: option (kith.v1.op).
+//   - Its event and table numbers are in the range 0x4000 to 0x6FFF, which Kith never uses.
+//   - Its service names must not collide with future Kith services, because clients call methods by
+//     service and name.
 package feature
