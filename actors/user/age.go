@@ -33,7 +33,7 @@ var (
 		Profiles: map[string]int{"kaliu": 14, "baba": 13},
 		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},
 		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see min_age_by_country."})
-	AgeRetry = policy.NewDuration("age_retry_delay", 24*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
+	AgeRetryDelay = policy.NewDuration("age_retry_delay", 24*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )
 
@@ -57,7 +57,7 @@ func BandEnds(band pb.AgeBand) int { return 12 + 2*int(band) }
 // AgeRefused returns the end of a refusal because of somebody's age, or 0 if it is over.
 func AgeRefused(v entity.Viewer, until int64) int64 {
 	now := v.Now()
-	if until <= now.UnixMilli() || until > now.Add(AgeRetry.Of(v)).UnixMilli() {
+	if until <= now.UnixMilli() || until > now.Add(AgeRetryDelay.Of(v)).UnixMilli() {
 		return 0 // In the second case it was made while the server's clock was ahead.
 	}
 	return until

@@ -17,7 +17,7 @@ var (
 	Waves      = entity.TableBy[pb.MutualWaveKey]()
 )
 
-var strangersAsk = policy.NewBool("message_requests", true, policy.Setting[bool]{
+var messageRequests = policy.NewBool("message_requests", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About:    "lets people who have nothing to do with each other send a request first, unless the receiver allows more. false: everybody may write to everybody."})
 
@@ -173,7 +173,7 @@ func defaultAudience(p *policy.Policy, act pb.PrivacyAction) pb.Audience {
 	case pb.PrivacyAction_SEE_PROFILE, pb.PrivacyAction_CREDIT, pb.PrivacyAction_SEE_NEARBY, pb.PrivacyAction_SHOW_TO_ASSISTANT:
 		return pb.Audience_EVERYBODY
 	case pb.PrivacyAction_SEND_MESSAGE:
-		if !strangersAsk.Of(p) {
+		if !messageRequests.Of(p) {
 			return pb.Audience_EVERYBODY
 		}
 	case pb.PrivacyAction_SEE_GENDER, pb.PrivacyAction_SEE_NUMBER:

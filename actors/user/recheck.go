@@ -8,7 +8,7 @@ import (
 )
 
 // A feature that ties two people together does two things about wrong ages. After an AgeChanged that is
-// Rejudged, it passes all with whom the user has such a tie to Recheck. Before a RecheckRequest, it ends its
+// Rechecked, it passes all with whom the user has such a tie to Recheck. Before a RecheckRequest, it ends its
 // ties with those whom FailingRecheck returns, no matter which feature has named them. What only allows something to
 // somebody, such as a contact, needs neither: May lets nobody through who has given a false age to the user.
 

@@ -63,7 +63,7 @@ var (
 	deleteDelay = policy.NewDuration("account_delete_delay", 0, policy.Setting[time.Duration]{Min: 0, Max: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: checkDeleteDelay})
-	idKept = policy.NewDuration("erased_user_id_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	erasedIDTTL = policy.NewDuration("erased_user_id_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
 			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
@@ -145,7 +145,7 @@ func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse
 // matchesErasureEntry reports whether a line of the list of erased people is about an account.
 func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccountRequest) bool {
 	switch {
-	case account.GetCreatedAt() == 0 && !tx.Now().After(time.UnixMilli(line.Before).Add(idKept.Of(tx))):
+	case account.GetCreatedAt() == 0 && !tx.Now().After(time.UnixMilli(line.Before).Add(erasedIDTTL.Of(tx))):
 		return true // The backup is older than the account. Nobody may have the id yet.
 	case account == nil:
 		return false
@@ -159,7 +159,7 @@ func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccou
 // clock was ahead the row may say a time that is far too late.
 func releaseUserID(tx *entity.Tx, req *pb.ReleaseUserIdRequest) (*pb.ReleaseUserIdResponse, error) {
 	account := user.Accounts.Edit(tx)
-	latest := tx.Now().Add(idKept.Of(tx)).UnixMilli()
+	latest := tx.Now().Add(erasedIDTTL.Of(tx)).UnixMilli()
 	switch {
 	case account.ErasedAt == 0:
 	case tx.Now().UnixMilli() >= account.FreeAt:

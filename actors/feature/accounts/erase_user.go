@@ -18,7 +18,7 @@ func beginErasure(tx *entity.Tx) {
 	account, _ := user.Accounts.Get(tx)
 	seq := tx.Emit(&pb.AccountErased{})
 	user.Accounts.Put(tx, &pb.Account{
-		ClaimedAt: account.GetClaimedAt(), ErasedAt: tx.Now().UnixMilli(), FreeAt: tx.Now().Add(idKept.Of(tx)).UnixMilli(),
+		ClaimedAt: account.GetClaimedAt(), ErasedAt: tx.Now().UnixMilli(), FreeAt: tx.Now().Add(erasedIDTTL.Of(tx)).UnixMilli(),
 		ErasedId: account.GetUserId(), ErasedSeq: seq,
 	})
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})

@@ -17,7 +17,7 @@ var (
 		Check:    checkExportDelay})
 	exportWindow = policy.NewDuration("export_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
-	exportAgain = policy.NewDuration("export_cooldown", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
+	exportCooldown = policy.NewDuration("export_cooldown", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
 )
@@ -91,7 +91,7 @@ func activeExport(v entity.Viewer, last *pb.RequestedExport) *pb.ExportTimes {
 
 // nextExportAt returns when the user can ask for the next copy, or 0 if they can now.
 func nextExportAt(v entity.Viewer, last *pb.RequestedExport) int64 {
-	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
+	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportCooldown.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
 		return 0
 	}

@@ -152,7 +152,7 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	now := tx.Now()
 	if now.Before(born.AddDate(least, 0, 0)) {
-		return &pb.Age{RefusedUntil: now.Add(user.AgeRetry.Of(tx)).UnixMilli()}
+		return &pb.Age{RefusedUntil: now.Add(user.AgeRetryDelay.Of(tx)).UnixMilli()}
 	}
 	for band := pb.AgeBand_UNDER_14; band < pb.AgeBand_ADULT; band++ {
 		if birthday := born.AddDate(user.BandEnds(band), 0, 0); now.Before(birthday) {

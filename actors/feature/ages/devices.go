@@ -28,7 +28,7 @@ func blockDevice(tx *entity.Tx, device string, until int64) {
 // blockAllDevices is blockDevice for all devices of the user.
 func blockAllDevices(tx *entity.Tx) {
 	for key := range user.Devices.Scan(tx, nil) {
-		blockDevice(tx, key.Device, tx.Now().Add(user.AgeRetry.Of(tx)).UnixMilli())
+		blockDevice(tx, key.Device, tx.Now().Add(user.AgeRetryDelay.Of(tx)).UnixMilli())
 	}
 }
 

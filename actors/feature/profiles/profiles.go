@@ -46,8 +46,8 @@ const (
 	// Source: Telegram.
 	minUsername = 5
 	maxUsername = 32
-	// maxFreeUsername is the longest one with relaxed_usernames. Source: Easemob.
-	maxFreeUsername = 64
+	// maxRelaxedUsername is the longest one with relaxed_usernames. Source: Easemob.
+	maxRelaxedUsername = 64
 )
 
 // markSymbols look like the marks that only the operator of the server gives (see package marks).

@@ -13,7 +13,7 @@ import (
 // nameNumber returns the number of the entity of a username, which is not case-sensitive.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
-var freeUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting[bool]{
+var relaxedUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true},
 	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
 		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
@@ -154,20 +154,20 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 func validateName(v entity.Viewer, name string) error {
 	owner, owned := owners.Get(v)
 	switch {
-	case owned && owner.Until == 0 && isFreeName(name):
-	case !freeUsernames.Of(v):
+	case owned && owner.Until == 0 && isRelaxedName(name):
+	case !relaxedUsernames.Of(v):
 		return validateStrictName(name)
 	case strings.Contains(name, "@") || isNumber(name):
 		return entity.Errorf(entity.Invalid, "everybody can see a username, so it must not be a phone number or a mail address")
-	case !isFreeName(name):
-		return entity.Errorf(entity.Invalid, "a username has from 1 to %d letters from a to z, digits, underscores, dots and hyphens", maxFreeUsername)
+	case !isRelaxedName(name):
+		return entity.Errorf(entity.Invalid, "a username has from 1 to %d letters from a to z, digits, underscores, dots and hyphens", maxRelaxedUsername)
 	}
 	return nil
 }
 
-func isFreeName(name string) bool {
+func isRelaxedName(name string) bool {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
-	return name != "" && len(name) <= maxFreeUsername && strings.Trim(name, allowed) == ""
+	return name != "" && len(name) <= maxRelaxedUsername && strings.Trim(name, allowed) == ""
 }
 
 // isNumber reports whether a name reads as a phone number, with or without its country.

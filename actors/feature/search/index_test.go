@@ -20,7 +20,7 @@ import (
 	"kith/actors/pb"
 )
 
-var games = flag.Int("games", 2, "number of random games in TestSearchFindsWhatHistoryShows")
+var games = flag.Int("games", 2, "number of random games in TestSearch_MatchesHistory")
 
 // randomWorkload has users send, edit, delete, leave and rejoin at random, on a node that loses
 // power and its index.

@@ -20,7 +20,7 @@ var (
 	codesPerDay = policy.NewInt("codes_per_day", 5, policy.Setting[int]{Unit: "codes", Min: 1, Max: 100,
 		Profiles: map[string]int{"dev": 100, "bench": 100},
 		About:    "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
-	codePause = policy.NewDuration("code_resend_delay", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
+	codeResendDelay = policy.NewDuration("code_resend_delay", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
 )
@@ -50,7 +50,7 @@ func attemptLimits(tx *entity.Tx, way pb.Credential_Method) (most int, window, p
 	case pb.Credential_SECOND_PASSWORD:
 		return maxGuesses, day, 0
 	}
-	return codesPerDay.Of(tx), day, codePause.Of(tx)
+	return codesPerDay.Of(tx), day, codeResendDelay.Of(tx)
 }
 
 // codeBackoff returns the pause after a number of codes that were not answered.

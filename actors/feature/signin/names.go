@@ -18,7 +18,7 @@ const reservedFor = 10 * time.Minute
 // thief cannot push out the owner's.
 const maxFormerHolders = 8
 
-var barredFor = policy.NewDuration("erased_suspension_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
+var erasedSuspensionTTL = policy.NewDuration("erased_suspension_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
 	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
 		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})
@@ -32,8 +32,8 @@ var (
 func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, error) {
 	row, _ := holders.Get(v)
 	resp := &pb.NameHolderResponse{UserId: row.GetUserId(), Reserved: row.GetReservedUntil() != 0}
-	if barred, ok := bars.Get(v); ok && within(v, barred.At, barredFor.Of(v)) {
-		until := barred.At + barredFor.Of(v).Milliseconds()
+	if barred, ok := bars.Get(v); ok && within(v, barred.At, erasedSuspensionTTL.Of(v)) {
+		until := barred.At + erasedSuspensionTTL.Of(v).Milliseconds()
 		if until = min(until, cmp.Or(barred.Until, until)); until > v.Now().UnixMilli() {
 			resp.BarredUntil = until
 		}
