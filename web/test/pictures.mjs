@@ -71,7 +71,7 @@ async function withEvents(ann, all) {
     ann,
     'Зарядка на пляже',
     11,
-    { repetition: { every: 'WEEK', times: 8 }, seats: 6, guests: 2, address: 'By the lifeguard’s tower' },
+    { recurrence: { every: 'WEEK', times: 8 }, seats: 6, guests: 2, address: 'By the lifeguard’s tower' },
     all,
   );
   await ann.call('Meetups.Cancel', { conversation_id, seq: series, date: 3 });
@@ -374,7 +374,11 @@ async function town(world, ann) {
     announcement: 'Kiln days, glazes, and who brings the cake',
     user_ids: [ann.id],
   });
-  await stranger.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: 'We met at the slipway on Sunday' });
+  await stranger.call('Friends.SendRequest', {
+    request_id: 'f',
+    user_id: ann.id,
+    text: 'We met at the slipway on Sunday',
+  });
   await tomas.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: '' });
   await ann.call('Friends.SendRequest', { request_id: 'f', user_id: tomas.id, text: '' });
   await until(1, async () => (await ann.call('Friends.List')).friends?.length);

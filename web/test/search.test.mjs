@@ -115,7 +115,7 @@ story(
 /** indexed waits until the server finds so many messages. Its index follows a moment behind. */
 const indexed = (person, words, n) =>
   until([n, undefined], async () => {
-    const { found, unindexed } = await person.call('Search.Messages', { sought: { words }, limit: 50 });
+    const { found, unindexed } = await person.call('Search.Messages', { filter: { words }, limit: 50 });
     return [found?.length, unindexed];
   });
 

@@ -60,7 +60,7 @@ async function askName() {
     if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
     closeSheet();
   };
-  const named = (await call('Credentials.List', {})).credentials?.[0]?.way === 'PASSWORD'; // They have signed up with a username.
+  const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // They have signed up with a username.
   inSheet({
     title: say.welcome,
     says: named ? '' : say.welcomeSays,
@@ -100,7 +100,7 @@ function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
     go(toSettings('security'));
     inSheet({
       title: say.strangerOut,
-      says: say.strangerOutSays(say.ways[entry.way as 'MAIL']),
+      says: say.strangerOutSays(say.ways[entry.method as 'MAIL']),
       others: [[t.understood, closeSheet], anchor && [say.takeBack, () => takeBack(anchor), 'plain']],
     });
   };

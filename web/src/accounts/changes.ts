@@ -45,12 +45,14 @@ export const confirmed = (then: () => unknown) =>
     .catch(failed);
 
 function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean) {
-  const has = (way: Way) => all.find((c) => c.way === way);
+  const has = (method: Way) => all.find((c) => c.method === method);
   const use = (proof: Proof) => knock('Credentials.Confirm', { proof, installation: installation() }).then(then);
   const second = has('SECOND_PASSWORD');
   const password = second ?? has('PASSWORD');
   const addresses = second ? [has('RECOVERY_MAIL')] : [has('MAIL'), has('PHONE')];
-  const linked = second ? [] : providers().filter((p) => all.some((c) => c.way === 'PROVIDER' && c.label === p.title));
+  const linked = second
+    ? []
+    : providers().filter((p) => all.some((c) => c.method === 'PROVIDER' && c.label === p.title));
   const reset = () =>
     inSheet({
       title: say.forgotten,
@@ -66,7 +68,7 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
   inSheet({
     title: say.confirm,
     says: codesLater && !second ? `${say.confirmSays} ${say.codesLater}` : say.confirmSays,
-    fields: password && [[say.ways[password.way as Way], 'password']],
+    fields: password && [[say.ways[password.method as Way], 'password']],
     main: password && [t.continue, (answer) => use({ answer })],
     others: [
       has('PASSKEY') && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())],
@@ -79,22 +81,22 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
   });
 }
 
-const isName = (c?: CredentialItem) => ['MAIL', 'PHONE', 'PROVIDER'].includes(c?.way ?? '');
+const isName = (c?: CredentialItem) => ['MAIL', 'PHONE', 'PROVIDER'].includes(c?.method ?? '');
 const leavesWayBack = (c?: CredentialItem) => isName(c) && c!.id === own.value.anchor?.id;
-const addressSays = (way: Way) =>
-  leavesWayBack(own.value.credentials?.find((c) => c.way === way))
+const addressSays = (method: Way) =>
+  leavesWayBack(own.value.credentials?.find((c) => c.method === method))
     ? `${say.addressSays}\n\n${say.wayBackSays}`
     : say.addressSays;
 
 /** set asks for a new credential of a kind. */
-export async function set(way: Way) {
-  const title = say.ways[way];
-  const second = way === 'SECOND_PASSWORD';
-  if (way === 'PASSKEY') {
+export async function set(method: Way) {
+  const title = say.ways[method];
+  const second = method === 'SECOND_PASSWORD';
+  if (method === 'PASSKEY') {
     const { model, os } = installation();
     return add({ proof: await newPasskey(ownName(person(me.value))), label: os ? t.modelOn(model!, os) : model });
   }
-  if (way === 'PASSWORD' || second) {
+  if (method === 'PASSWORD' || second) {
     return inSheet({
       title,
       says: say.passwordSays,
@@ -113,11 +115,11 @@ export async function set(way: Way) {
   }
   return inSheet({
     title,
-    says: addressSays(way),
+    says: addressSays(method),
     fields: [[title, 'MAIL']],
     main: [
       say.sendCode,
-      (to) => byCode(inSheet, only('MAIL', to), (proof) => add({ proof, recovery: way === 'RECOVERY_MAIL' })),
+      (to) => byCode(inSheet, only('MAIL', to), (proof) => add({ proof, recovery: method === 'RECOVERY_MAIL' })),
     ],
   });
 }
@@ -126,7 +128,7 @@ export async function set(way: Way) {
 export const changeNumber = () =>
   void knock('Credentials.List', {})
     .then(({ credentials = [], number_confirmed, trusted_at }) => {
-      const old = credentials.find((c) => c.way === 'PHONE');
+      const old = credentials.find((c) => c.method === 'PHONE');
       const title = old ? say.newNumber : say.ways.PHONE;
       const askNew = (number_lost?: boolean) =>
         inSheet({
@@ -176,12 +178,12 @@ async function offerSignOut() {
   });
 }
 
-export const remove = ({ id, way, label }: CredentialItem) =>
+export const remove = ({ id, method, label }: CredentialItem) =>
   inSheet({
     title: say.removeIt,
     says:
-      [say.ways[way as Way], label].filter(Boolean).join(': ') +
-      (leavesWayBack({ id, way }) ? `\n\n${say.wayBackSays}` : ''),
+      [say.ways[method as Way], label].filter(Boolean).join(': ') +
+      (leavesWayBack({ id, method }) ? `\n\n${say.wayBackSays}` : ''),
     main: [say.remove, () => knock('Credentials.Remove', { id }).then(closeSheet), 'bad'],
     others: [[t.cancel, closeSheet]],
   });

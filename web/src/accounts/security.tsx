@@ -31,7 +31,7 @@ export function Security() {
 
 function Credentials() {
   const { mail, sms } = ways.value!;
-  const all = (way: Way) => own.value.credentials?.filter((c) => c.way === way) ?? [];
+  const all = (way: Way) => own.value.credentials?.filter((c) => c.method === way) ?? [];
   const one = (way: Way, offered?: boolean) =>
     (offered || all(way)[0]) && (
       <Row
@@ -59,7 +59,7 @@ function Credentials() {
         )}
         {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => (
-          <Row key={c.id} name={say.ways[c.way as Way]} has={c} />
+          <Row key={c.id} name={say.ways[c.method as Way]} has={c} />
         ))}
         {hasPasskeys() && (
           <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />
@@ -108,7 +108,7 @@ function Anchor() {
           )}
         </li>
       </Rows>
-      <p class="small soft below">{anchor.way === 'PASSWORD' ? say.passwordAnchorSays : say.anchorSays}</p>
+      <p class="small soft below">{anchor.method === 'PASSWORD' ? say.passwordAnchorSays : say.anchorSays}</p>
     </>
   );
 }
@@ -180,9 +180,9 @@ function Log() {
 }
 
 function Entry({ entry: e }: { entry: SecurityEntry }) {
-  const doubts = e.doubts?.map((d) => say.doubts[d as keyof typeof say.doubts]) ?? [];
+  const doubts = e.risks?.map((d) => say.doubts[d as keyof typeof say.doubts]) ?? [];
   const details = [
-    say.ways[e.way as Way],
+    say.ways[e.method as Way],
     e.detail,
     e.city,
     e.network,

@@ -15,7 +15,7 @@ export const nameOf = ({ label }: CredentialItem) => label || say.ways.PASSWORD;
 export const takeBack = (anchor: CredentialItem) =>
   inSheet({
     title: say.takeBack,
-    says: [say.takeBackSays, say.whatStays(nameOf(anchor)), anchor.way !== 'PASSWORD' && say.secureFirst]
+    says: [say.takeBackSays, say.whatStays(nameOf(anchor)), anchor.method !== 'PASSWORD' && say.secureFirst]
       .filter(Boolean)
       .join('\n\n'),
     main: [t.continue, () => prove(anchor, 'SignIn.Finish', (proof) => takeBackWith({ proof })), 'bad'],
@@ -52,7 +52,7 @@ function askSecond({ ticket, hint, recovery }: SecondFactor) {
 export async function sayTakenBack() {
   const { reclaim, anchor, credentials = [] } = await knock('Credentials.List', {});
   if (reclaim) return waitsForTakeBack(reclaim, anchor!);
-  const next = credentials.some((c) => c.way === 'SECOND_PASSWORD') ? say.secondStays : say.addSecond;
+  const next = credentials.some((c) => c.method === 'SECOND_PASSWORD') ? say.secondStays : say.addSecond;
   return inSheet({ title: say.takenBack, says: `${say.takenBackSays} ${next}`, others: [[t.understood, closeSheet]] });
 }
 
@@ -97,10 +97,10 @@ export const stopWith = (proof: Proof) =>
     );
 
 /** prove asks for a proof of the anchor. With another service it leaves the page, and attention.ts goes on. */
-async function prove({ way, label }: CredentialItem, errand: Errand, use: Use) {
+async function prove({ method, label }: CredentialItem, errand: Errand, use: Use) {
   await askWays();
-  if (way === 'PROVIDER') return toProvider(providers().find((p) => p.title === label)?.provider, errand);
-  if (way !== 'PASSWORD') return byKnownAddress(inSheet, label!, use);
+  if (method === 'PROVIDER') return toProvider(providers().find((p) => p.title === label)?.provider, errand);
+  if (method !== 'PASSWORD') return byKnownAddress(inSheet, label!, use);
   return inSheet({
     title: say.enterPassword,
     fields:

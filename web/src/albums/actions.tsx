@@ -183,7 +183,7 @@ function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
     </button>
   );
   const plead = () =>
-    void post('Albums.RequestRemoval', which).then(({ plea }) => {
+    void post('Albums.RequestRemoval', which).then(({ removal_request: plea }) => {
       refusal.value = plea?.hidden ? say.hiddenNow : say.outcomes.WAITING;
     }, quietly);
   return (
@@ -209,7 +209,7 @@ function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
         ? deed('bin', say.remove, () =>
             confirm(say.removeAsk, say.removeSays, say.remove, () => void post('Albums.Remove', which)),
           )
-        : !album.pleas?.some((p) => p.item_id === of.id) &&
+        : !album.removal_requests?.some((p) => p.item_id === of.id) &&
           deed('eye', say.plead, () => agree(say.pleadAsk, say.pleadSays, say.pleadDo, plead))}
       {of.by !== me.value && deed('flag', t.report, () => report(which, Boolean(album.page_of)))}
     </p>

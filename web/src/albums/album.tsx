@@ -70,7 +70,7 @@ export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) 
 }
 
 function Preview({ album, to }: { album: Album; to: string }) {
-  const { preview = [], items = 0, pleaded } = album;
+  const { preview = [], items = 0, pending_removal: pleaded } = album;
   const shown = preview.slice(0, preview.length === 4 ? 4 : 3);
   return (
     <>
@@ -101,7 +101,7 @@ function Preview({ album, to }: { album: Album; to: string }) {
 
 function useItems({ conversation_id, seq }: Album, pleaded?: boolean) {
   return useListed(
-    (cursor) => call('Albums.Items', { conversation_id, seq, cursor, pleaded }),
+    (cursor) => call('Albums.Items', { conversation_id, seq, cursor, pending_removal: pleaded }),
     (page) => page.items?.map((one) => ({ ...one, seq: one.id })),
     touches(conversation_id, seq),
   );
@@ -113,8 +113,8 @@ function Whole({ album }: { album: Album }) {
   useAuthors(album.conversation_id, shown);
   return (
     <>
-      {album.pleaded ? <Pleas album={album} /> : null}
-      {album.pleas?.map((plea) => (
+      {album.pending_removal ? <Pleas album={album} /> : null}
+      {album.removal_requests?.map((plea) => (
         <Outcome key={plea.item_id} plea={plea} />
       ))}
       {shown.length > 0 && (

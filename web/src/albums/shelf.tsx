@@ -90,7 +90,7 @@ function Spine({ album }: { album: Album }) {
         <b class="cut" dir="auto">
           {album.title}
         </b>
-        <span class="small soft">{album.pleaded ? say.pleaded(album.pleaded) : howMany(album)}</span>
+        <span class="small soft">{album.pending_removal ? say.pleaded(album.pending_removal) : howMany(album)}</span>
       </a>
     </li>
   );

@@ -83,8 +83,8 @@ function spans(text: string, sources: Sources): ComponentChildren {
 const linked = (text: string) => drawn(text, 0, text.length, partsOf({ text }));
 
 /** toSource is the address of a source. */
-export const toSource = ({ conversation_id, seq, under, post }: AnswerSource) =>
-  under ? toComment(toTribe(under, post!), seq) : toChat(conversation_id!, seq);
+export const toSource = ({ conversation_id, seq, parent_id, post }: AnswerSource) =>
+  parent_id ? toComment(toTribe(parent_id, post!), seq) : toChat(conversation_id!, seq);
 
 /** mark has no link while the source is empty: other members learn it only once the answer cites it. */
 const mark = (n: number, source?: AnswerSource) =>

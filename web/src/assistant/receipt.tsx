@@ -135,7 +135,7 @@ function Whole({ receipt }: { receipt: AnswerReceipt }) {
   const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
   const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // For other members, most sources are empty.
-  const chats = [...new Set(sources.map((s) => dialog(s.under ?? s.conversation_id ?? 0)))].flatMap((d) =>
+  const chats = [...new Set(sources.map((s) => dialog(s.parent_id ?? s.conversation_id ?? 0)))].flatMap((d) =>
     d ? titleOf(d) : [],
   );
   const hints: Partial<Record<AnswerReceiptField, string>> = {

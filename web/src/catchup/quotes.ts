@@ -9,11 +9,14 @@ import type { Heard } from '../store/sync.ts';
 import { t } from '../text/index.ts';
 import { shifts } from '../tribes/asked.ts';
 
-type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'under' | 'post'>;
+type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'parent_id' | 'post'>;
 
-export const toMessage = ({ conversation_id = 0, seq = 0, under, post }: Where): string =>
-  under
-    ? toComment(dialog(under) ? toMessage({ conversation_id: under, seq: post }) : toTribe(under, post!), seq)
+export const toMessage = ({ conversation_id = 0, seq = 0, parent_id, post }: Where): string =>
+  parent_id
+    ? toComment(
+        dialog(parent_id) ? toMessage({ conversation_id: parent_id, seq: post }) : toTribe(parent_id, post!),
+        seq,
+      )
     : dialog(conversation_id)?.info?.type === 'TRIBE'
       ? toTribe(conversation_id, ...(seq ? [seq] : []))
       : toChat(conversation_id, seq);
@@ -21,10 +24,10 @@ export const toMessage = ({ conversation_id = 0, seq = 0, under, post }: Where):
 /** touches says whether an event may have changed one of some messages, or who may read it. */
 export const touches = (event: Heard, all: readonly Where[]) =>
   all.some(
-    ({ conversation_id, seq, under }) =>
+    ({ conversation_id, seq, parent_id }) =>
       removes(event, { conversation_id, seq }) ||
       alters(event, { conversation_id, seq }) ||
-      shifts(event, under ?? conversation_id),
+      shifts(event, parent_id ?? conversation_id),
   );
 
 export function writerOf({ conversation_id = 0, by = '' }: Where): string {

@@ -22,7 +22,7 @@ function useReminders(): readonly ReminderItem[] | undefined {
   );
   return answer.value
     ?.filter((r) => !pending('Reminders.Cancel', r.conversation_id!).some((s) => s.request.seq === r.seq))
-    .map((r) => (dialog(r.quote?.under ?? r.conversation_id!)?.settings?.hidden ? { ...r, quote: undefined } : r));
+    .map((r) => (dialog(r.quote?.parent_id ?? r.conversation_id!)?.settings?.hidden ? { ...r, quote: undefined } : r));
 }
 
 const end = ({ conversation_id, seq }: ReminderItem) => void post('Reminders.Cancel', { conversation_id, seq });
@@ -48,7 +48,7 @@ export function Reminders() {
 
 function Row({ item }: { item: ReminderItem }) {
   const { quote, at = 0, due } = item;
-  const d = quote && dialog(quote.under ?? quote.conversation_id!);
+  const d = quote && dialog(quote.parent_id ?? quote.conversation_id!);
   const says = (
     <span class="grow">
       <span class="byline small">

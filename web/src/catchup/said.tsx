@@ -23,11 +23,11 @@ async function find(words: string) {
   const found: FoundMessage[] = [];
   let [cursor, forgiven, unindexed] = ['', false, false];
   for (let pages = 0; pages < most.pages && found.length < most.messages && (cursor || !pages); pages++) {
-    const page = await call('Search.Messages', { sought: { words }, cursor, limit: most.messages - found.length });
+    const page = await call('Search.Messages', { filter: { words }, cursor, limit: most.messages - found.length });
     found.push(...(page.found ?? []));
     [cursor, forgiven, unindexed] = [
       page.cursor ?? '',
-      forgiven || Boolean(page.forgiven),
+      forgiven || Boolean(page.fuzzy),
       unindexed || Boolean(page.unindexed || page.older_comments),
     ];
   }

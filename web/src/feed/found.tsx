@@ -1,6 +1,6 @@
 // Something that was found or is recommended, as a stranger sees it.
 
-import type { Discovered } from '../api/types.gen.ts';
+import type { DiscoveryItem } from '../api/types.gen.ts';
 import { MeetupRow } from '../meetups/row.tsx';
 import { Face } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
@@ -13,9 +13,9 @@ import { Kept } from '../tribes/post.tsx';
 import { say as ofTribes } from '../tribes/words.ts';
 import { say } from './words.ts';
 
-export const keyOf = (f: Discovered) => f.person?.user_id ?? `${f.conversation_id} ${f.seq ?? 0}`;
+export const keyOf = (f: DiscoveryItem) => f.person?.user_id ?? `${f.conversation_id} ${f.seq ?? 0}`;
 
-export function Found({ what: f }: { what: Discovered }) {
+export function Found({ what: f }: { what: DiscoveryItem }) {
   const { conversation_id: id = 0, person: p, members = 0 } = f;
   if (f.meetup)
     return (

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
-import type { Recommended as Item } from '../api/types.gen.ts';
+import type { Recommendation as Item } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { isMinor } from '../people/age.tsx';

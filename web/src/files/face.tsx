@@ -17,10 +17,10 @@ const shown = new Set<string>();
 
 /** unaccepted says whether somebody is blocked, or has made a request and is a stranger otherwise. */
 function unaccepted(user: string, file: string): boolean {
-  const { blocked, friend, named } = person(user);
+  const { blocked, friend, contact_name } = person(user);
   if (blocked) return true;
   if (sides.value.has(user)) return sides.value.get(user) === 'ASKED' || sides.value.get(user) === 'CLOSED';
-  return awaitsYes(user) && !shown.has(file) && !friend && !named;
+  return awaitsYes(user) && !shown.has(file) && !friend && !contact_name;
 }
 
 export function FacePhoto({ user, file }: { user: string; file: string }) {

@@ -55,7 +55,7 @@ export const acquaintances = computed(() => {
 export const inCommon = (user: string): Dialog[] =>
   (groups.value.get(user) ?? [])
     .flatMap((id) => dialogs.value.get(id) ?? [])
-    .sort((a, b) => Math.sign(a.info?.under ?? 0) - Math.sign(b.info?.under ?? 0));
+    .sort((a, b) => Math.sign(a.info?.parent_id ?? 0) - Math.sign(b.info?.parent_id ?? 0));
 
 /** Absent are those who are not in a group or channel yet: they decide themselves, or may not come. */
 export interface Absent {

@@ -48,15 +48,15 @@ export function AdminLog({ conversation }: { conversation: number }) {
           }}
         />
       </Rows>
-      <Acts key={filter.value} conversation={conversation} whats={filters[filter.value]} />
+      <Acts key={filter.value} conversation={conversation} kinds={filters[filter.value]} />
     </>
   );
 }
 
-function Acts({ conversation: conversation_id, whats }: { conversation: number; whats: What[] }) {
+function Acts({ conversation: conversation_id, kinds }: { conversation: number; kinds: What[] }) {
   const { items, end, whole } = usePages<AdminLogEntry>(
     async (cursor) => {
-      const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, whats, cursor, limit: 50 });
+      const { acts = [], cursor: next } = await call('Groups.AdminLog', { conversation_id, kinds, cursor, limit: 50 });
       return { items: acts, cursor: next };
     },
     (there, more) => [...there, ...more],

@@ -64,7 +64,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
     if (refused.value === 'not_found')
       Promise.all([call('Reminders.List', {}), import('../catchup/quotes.ts')]).then(
         ([{ reminders }, { toMessage }]) => {
-          const quote = reminders?.find((r) => r.quote?.under && toChat(r.conversation_id!, r.seq) === here)?.quote;
+          const quote = reminders?.find((r) => r.quote?.parent_id && toChat(r.conversation_id!, r.seq) === here)?.quote;
           if (quote && location.hash === here) location.replace(toMessage(quote));
         },
         () => {},

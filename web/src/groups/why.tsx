@@ -5,14 +5,14 @@ import { ahead, t } from '../text/index.ts';
 import { say } from './words.ts';
 
 export function WhyNot({ dialog: { info } }: { dialog: Dialog }) {
-  const { denies, until } = info?.special?.restriction ?? {};
+  const { denies, until } = info?.custom_rights?.restriction ?? {};
   const why = denies?.includes('SEND')
     ? until
       ? say.youAreRestrictedUntil(ahead(until))
       : say.youAreRestricted
     : rank[info?.role ?? 'MEMBER'] < rank[info?.permissions?.send ?? 'MEMBER']
       ? t.onlyAdmins
-      : info?.under
+      : info?.parent_id
         ? say.tribeDenies
         : say.yourRoleDenies;
   return (

@@ -30,9 +30,8 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   const wish = wished.value[key] ?? {};
   const sent = useSignal<Answer | undefined>(undefined); // Until the server has said what has become of it.
   const sending =
-    pending('Meetups.Answer', conversation_id).findLast(
-      ({ request }) => request.seq === seq && request.date === date,
-    )?.request ?? sent.value;
+    pending('Meetups.Answer', conversation_id).findLast(({ request }) => request.seq === seq && request.date === date)
+      ?.request ?? sent.value;
   if (!isOn(g) || g.organises) return null;
   if (!g.member)
     return (

@@ -135,7 +135,7 @@ function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
 }
 
 function Repeats({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
-  const { every, interval = 1 } = g.repetition ?? {};
+  const { every, interval = 1 } = g.recurrence ?? {};
   return (
     <p class="detail">
       <Icon name="retry" small />

@@ -4,7 +4,7 @@ import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { open } from '../api/link.ts';
-import type { MeetupItem, Readers, RepetitionEvery } from '../api/types.gen.ts';
+import type { MeetupItem, Readers, RecurrenceEvery } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Choice, Name } from '../look/rows.tsx';
@@ -30,19 +30,20 @@ const most = { seats: 100_000, guests: 10, dates: 53 };
 const intervals = { DAY: 14, WEEK: 8, MONTH: 6 };
 
 /** Fields are what can be changed later. `point` is typed, and becomes an area before anything is sent. */
-const fieldsOf = ({
-  title = '',
-  description = '',
-  area = '',
-  address = '',
-  seats,
-  guests = 0,
-}: MeetupItem = {}) => ({ title, description, area, address, seats: seats ? `${seats}` : '', guests, point: '' });
+const fieldsOf = ({ title = '', description = '', area = '', address = '', seats, guests = 0 }: MeetupItem = {}) => ({
+  title,
+  description,
+  area,
+  address,
+  seats: seats ? `${seats}` : '',
+  guests,
+  point: '',
+});
 type Fields = ReturnType<typeof fieldsOf>;
 
 interface Plan extends Fields, Walls {
   zone: string;
-  every: RepetitionEvery;
+  every: RecurrenceEvery;
   interval: number;
   times: string;
   readers: Readers;
@@ -82,14 +83,14 @@ export function announce(conversation_id: number) {
   plans.set(conversation_id, plan);
   const create = async () => {
     const { starts, ends, zone, every, interval, times, readers } = plan.value;
-    const repetition = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
+    const recurrence = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
     const announced = post('Meetups.Create', {
       conversation_id,
       ...(await told(plan.value)),
       starts,
       ends,
       zone,
-      repetition,
+      recurrence,
       readers,
     });
     plans.delete(conversation_id); // The outbox has it now. A form that opens with it again would announce it twice.
@@ -312,7 +313,7 @@ function Repeating({ now, set }: Part<Plan>) {
         name={say.repeats}
         hint={now.every === 'WEEKDAY_OF_MONTH' ? say.byWeekdaySays : undefined}
         now={now.every}
-        among={Object.entries(say.repetitions) as [RepetitionEvery, string][]}
+        among={Object.entries(say.repetitions) as [RecurrenceEvery, string][]}
         set={(every) => set({ every, interval: 1 })}
       />
       {now.every !== 'EVERY_UNSPECIFIED' && (

@@ -26,7 +26,8 @@ const counts = { GOING: 'going', WAITING: 'waiting', MAYBE: 'maybe' } as const;
 type State = keyof typeof counts | 'REMOVED_BY_ORGANISER';
 
 /** counted is how many have a state. Those who were turned away are only listed. */
-const counted = (g: MeetupItem, state: State) => (state === 'REMOVED_BY_ORGANISER' ? undefined : (g[counts[state]] ?? 0));
+const counted = (g: MeetupItem, state: State) =>
+  state === 'REMOVED_BY_ORGANISER' ? undefined : (g[counts[state]] ?? 0);
 
 /** Deed is how the organiser does something here: it is said in the sheet, which hides what the page says. */
 type Deed = (work: Promise<Outcome | void>) => Promise<boolean>;
@@ -48,8 +49,8 @@ function People({ g: first, renew }: Live) {
     async () =>
       Boolean(
         first.organises &&
-          (await call('Meetups.Attendees', { conversation_id, seq, date, state: 'REMOVED_BY_ORGANISER', limit: 1 })).people
-            ?.length,
+          (await call('Meetups.Attendees', { conversation_id, seq, date, state: 'REMOVED_BY_ORGANISER', limit: 1 }))
+            .people?.length,
       ),
     (event) => touches(event, conversation_id, seq),
   );

@@ -54,8 +54,7 @@ export function Leaf({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; top?:
 }
 
 /** room says how many seats are left, if they are limited. */
-export const room = (g: MeetupItem) =>
-  isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '';
+export const room = (g: MeetupItem) => (isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '');
 
 /** standing is what matters most to this reader about a date. */
 export function standing(g: MeetupItem): string {

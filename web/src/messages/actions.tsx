@@ -31,7 +31,7 @@ type Act = 'send' | 'invite' | 'change_info' | 'pin';
 /** may says whether the person may do something in a conversation. */
 export function may(d: Dialog, act: Act): boolean {
   if (d.peer) return d.side !== 'CLOSED';
-  if (d.info?.special) return Boolean(d.info.special.rights?.includes(act.toUpperCase() as Uppercase<Act>));
+  if (d.info?.custom_rights) return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Act>));
   const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
 }
@@ -92,12 +92,12 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
       },
     !mine &&
-      d.info?.under && {
+      d.info?.parent_id && {
         icon: 'flag',
         name: t.report,
         act: async () =>
           (await import('../tribes/actions.tsx')).report({
-            conversation_id: d.info!.under!,
+            conversation_id: d.info!.parent_id!,
             place_id: conversation,
             seq,
           }),

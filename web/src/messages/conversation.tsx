@@ -92,7 +92,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
-      ) : d.info?.special ? (
+      ) : d.info?.custom_rights ? (
         <Lazy load={() => import('../groups/why.tsx')} what="WhyNot" props={{ dialog: d }} quiet />
       ) : (
         <p class="closed small soft">{t.onlyAdmins}</p>

@@ -68,10 +68,7 @@ export function useAround(area: string | undefined, wide: boolean): Around {
       const places = gather(from, grid.districts(from), pages.value, (district, cursor) =>
         call('Places.Around', { district, cursor }),
       );
-      const all = joined(
-        from,
-        await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]),
-      );
+      const all = joined(from, await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]));
       return { from, ...all, partial };
     };
     void look()

@@ -1,6 +1,6 @@
 // Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
 
-import type { AroundPlacesResponse, Discovered, DiscoverResponse, Place } from '../api/types.gen.ts';
+import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
 import { metres, offset, type Point } from '../look/earth.ts';
 
 export type { Point };
@@ -50,7 +50,7 @@ export async function listed(
   middleOf: (area: string) => Point,
   ask: (cursor: string) => Promise<DiscoverResponse>,
 ): Promise<Spots> {
-  const found: Discovered[] = [];
+  const found: DiscoveryItem[] = [];
   let cursor = '';
   do {
     const page = await ask(cursor);

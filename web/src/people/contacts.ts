@@ -37,11 +37,11 @@ interface Named {
 }
 
 /** name gives somebody a name that only the person sees; undefined: the one that they gave themselves. */
-export function name(user_id: string, named: Named | undefined) {
-  const before = person(user_id).named;
-  learn([{ user_id, named }]);
-  const done = named
-    ? contacts.does('Contacts.Save', { user_id, ...named })
+export function name(user_id: string, contact_name: Named | undefined) {
+  const before = person(user_id).contact_name;
+  learn([{ user_id, contact_name }]);
+  const done = contact_name
+    ? contacts.does('Contacts.Save', { user_id, ...contact_name })
     : contacts.does('Contacts.Remove', { user_id });
-  done.catch(() => learn([{ user_id, named: before }])); // The page shows the server's sentence.
+  done.catch(() => learn([{ user_id, contact_name: before }])); // The page shows the server's sentence.
 }

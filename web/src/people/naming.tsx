@@ -10,7 +10,7 @@ import { say } from './words.ts';
 /** naming returns the sheet for somebody's name. */
 export const naming = (id: string) => () => {
   const p = person(id);
-  const now = p.named ?? p;
+  const now = p.contact_name ?? p;
   const first = useSignal(now.first_name ?? '');
   const last = useSignal(now.last_name ?? '');
   const keep = (e: Event) => {
@@ -34,13 +34,13 @@ export const naming = (id: string) => () => {
     </label>
   );
   return (
-    <Sheet title={p.named ? say.rename : say.saveContact}>
+    <Sheet title={p.contact_name ? say.rename : say.saveContact}>
       <form class="form" onSubmit={keep}>
         <p class="small soft">{say.onlyYouSee(ownName(p))}</p>
         {field(t.firstName, first, true)}
         {field(t.lastName, last)}
         <footer class="ends">
-          {p.named && (
+          {p.contact_name && (
             <button
               type="button"
               class="button bad"

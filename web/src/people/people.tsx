@@ -33,7 +33,7 @@ import { say } from './words.ts';
 const kinds = {
   all: () => true,
   friends: (p: Person) => Boolean(p.friend),
-  contacts: (p: Person) => Boolean(p.named),
+  contacts: (p: Person) => Boolean(p.contact_name),
 };
 type Kind = keyof typeof kinds;
 

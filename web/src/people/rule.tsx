@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
-import type { ExceptPrivacyRequestRule, PrivacyException } from '../api/types.gen.ts';
+import type { SetPrivacyExceptionRequestRule, PrivacyException } from '../api/types.gen.ts';
 import { picking } from '../groups/pick.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Radio } from '../look/rows.tsx';
@@ -31,7 +31,7 @@ export const ruling = (act: Ruled) => () => {
   useEffect(() => {
     if (open.value) void ask();
   }, [open.value, count]);
-  const except = (user_ids: readonly string[], rule: ExceptPrivacyRequestRule) => {
+  const except = (user_ids: readonly string[], rule: SetPrivacyExceptionRequestRule) => {
     const others = (exceptions.value ?? []).filter((e) => !user_ids.includes(e.user_id!));
     exceptions.value =
       rule === 'RULE_UNSPECIFIED'

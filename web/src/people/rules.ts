@@ -1,6 +1,6 @@
 // By which rules others see and reach the person.
 
-import type { Act, Audience, PrivacySetting } from '../api/types.gen.ts';
+import type { PrivacyAction, Audience, PrivacySetting } from '../api/types.gen.ts';
 import { mine, type Deed } from '../store/mine.ts';
 
 /** Each audience contains those after it. */
@@ -18,8 +18,8 @@ export const seeing = [
   'SEE_LIVE',
   'CREDIT',
   'SHOW_TO_ASSISTANT',
-] as const satisfies Act[];
-export const reaching = ['SEND_MESSAGE', 'INVITE', 'FOLLOW', 'FIND_BY_NUMBER'] as const satisfies Act[];
+] as const satisfies PrivacyAction[];
+export const reaching = ['SEND_MESSAGE', 'INVITE', 'FOLLOW', 'FIND_BY_NUMBER'] as const satisfies PrivacyAction[];
 export type Ruled = (typeof seeing | typeof reaching)[number];
 
 export type Rules = readonly PrivacySetting[];
@@ -39,8 +39,8 @@ export const rules = mine<Rules>({
   ask: async (call) => (await call('Privacy.Get', {})).settings ?? [],
 });
 
-export const ruleFor = (act: Act) => rules.value.find((r) => r.act === act);
-export const choose = (act: Act, audience: Audience) =>
+export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act === act);
+export const choose = (act: PrivacyAction, audience: Audience) =>
   void rules.does('Privacy.Set', { act, audience }).catch(() => {}); // The page shows the server's sentence.
 
 /** sharing says whether others see how far the person has read; undefined: not known yet. */

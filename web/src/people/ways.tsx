@@ -20,7 +20,7 @@ import { say } from './words.ts';
 const openNaming = async (id: string) => openSheet((await import('./naming.tsx')).naming(id));
 
 export function Ways({ id }: { id: string }) {
-  const { named, blocked } = person(id);
+  const { contact_name, blocked } = person(id);
   if (isAssistant(id)) return <Lazy load={() => import('../assistant/group.tsx')} what="Facts" props={{ id }} quiet />;
   return (
     <>
@@ -28,8 +28,8 @@ export function Ways({ id }: { id: string }) {
       {!blocked && <Following id={id} />}
       <li>
         <button class="wide" onClick={() => void openNaming(id)}>
-          <Icon name={named ? 'write' : 'plus'} />
-          {named ? say.rename : say.saveContact}
+          <Icon name={contact_name ? 'write' : 'plus'} />
+          {contact_name ? say.rename : say.saveContact}
         </button>
       </li>
       <TooYoung id={id} />

@@ -26,7 +26,9 @@ const account = mine<Account | undefined>({
   events: [],
   ask: (call) => call('Accounts.Get', {}),
   after: (there, { method, request }) =>
-    there && method === 'Accounts.SetIdleDays' ? { ...there, idle_days: request.days || there.default_idle_days } : there,
+    there && method === 'Accounts.SetIdleDays'
+      ? { ...there, idle_days: request.days || there.default_idle_days }
+      : there,
 });
 
 export function Idle() {

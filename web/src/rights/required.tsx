@@ -94,7 +94,10 @@ export function Required() {
         <>
           <h1>{say.accountEnds}</h1>
           <p class="soft">{say.accountEndsSays(moment(step.until))}</p>
-          <button class="button main" onClick={() => go(knock('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}>
+          <button
+            class="button main"
+            onClick={() => go(knock('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}
+          >
             {say.keepAccount}
           </button>
         </>

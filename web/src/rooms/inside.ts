@@ -36,7 +36,7 @@ export const visitOf = (conversation_id: number): Visit => ({
   stirred: signal(0),
 });
 
-export const runs = ({ about }: Visit) => about.value?.standing === 'ADMIN' || about.value?.standing === 'OWNER';
+export const runs = ({ about }: Visit) => about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
 
 /** enter is in the room until the returned function is called, or the server ends it. */
 export function enter({ conversation_id, about, lines, inside, out, stirred }: Visit): () => void {
@@ -66,7 +66,7 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
     if (event.type === 'RoomOccupancy') learn({ people: event.body.people });
     if (event.type === 'RoomStatusChanged')
-      learn({ standing: event.body.kind, until: event.body.until, offered: event.body.offered });
+      learn({ status: event.body.kind, until: event.body.until, offered: event.body.offered });
     if (event.type === 'RoomOccupancy' || event.type === 'RoomStatusChanged') stirred.value++;
   });
   const subscription = client.newSubscription(`c:${conversation_id}`);

@@ -23,7 +23,7 @@ const mutes = [600, 24 * 3600];
 
 /** actsOn is what the person may do about somebody. */
 function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStatus) {
-  const owns = visit.about.value?.standing === 'OWNER';
+  const owns = visit.about.value?.status === 'OWNER';
   const set = (to?: RoomStatus['kind'], seconds?: number) => () => {
     post('Rooms.SetStatus', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(
       () => {
@@ -168,7 +168,7 @@ export function Who({ visit }: { visit: Visit }) {
 
 export function Settings({ visit }: { visit: Visit }) {
   const { conversation_id } = visit;
-  const { room = {}, standing } = visit.about.value!;
+  const { room = {}, status } = visit.about.value!;
   const link = `${linkTo(conversation_id)}/room`;
   const name = useSignal(room.name ?? '');
   const announcement = useSignal(room.announcement ?? '');
@@ -245,7 +245,7 @@ export function Settings({ visit }: { visit: Visit }) {
             <People visit={visit} method="Rooms.Statuses" />
           </>
         )}
-        {standing === 'OWNER' && (
+        {status === 'OWNER' && (
           <p class="pad">
             <button class="button bad" onClick={dissolve}>
               {say.dissolve}

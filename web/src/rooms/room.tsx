@@ -232,24 +232,24 @@ function Said({ line: { at, said }, visit }: { line: Line; visit: Visit }) {
 function Speak({ visit }: { visit: Visit }) {
   const text = useSignal('');
   const { conversation_id, about, inside } = visit;
-  const { standing, until, room } = about.value!;
+  const { status, until, room } = about.value!;
   useEffect(() => {
     if (!until) return;
     const timer = setTimeout(
       () => {
-        about.value = { ...about.value, standing: undefined, until: undefined };
+        about.value = { ...about.value, status: undefined, until: undefined };
       },
       Math.min(onDevice(until - serverNow()), 2 ** 31 - 1),
     );
     return () => clearTimeout(timer);
   }, [until]);
-  if (standing === 'MUTED')
+  if (status === 'MUTED')
     return (
       <p class="closed small soft" role="status">
         {until ? say.mutedUntil(sameDay(until, Date.now()) ? clock(until) : moment(until)) : say.muted}
       </p>
     );
-  if (room?.muted_all && standing !== 'ALLOWED' && !runs(visit))
+  if (room?.muted_all && status !== 'ALLOWED' && !runs(visit))
     return (
       <p class="closed small soft" role="status">
         {say.allMuted}

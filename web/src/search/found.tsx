@@ -28,7 +28,7 @@ export function Found({ above }: { above: readonly Dialog[] }) {
     people = [],
     conversations = [],
     cursor,
-    forgiven,
+    fuzzy,
     unindexed,
     older_comments,
     refused,
@@ -52,7 +52,7 @@ export function Found({ above }: { above: readonly Dialog[] }) {
         <Place key={c.conversation_id} found={c} />
       ))}
       {hits.length > 0 && <Part name={t.messages} />}
-      {hits.length > 0 && forgiven && <Note icon="search" says={say.forgiven} />}
+      {hits.length > 0 && fuzzy && <Note icon="search" says={say.forgiven} />}
       {unindexed ? <Note icon="clock" says={say.unindexed(unindexed)} retry={again} /> : null}
       {hits.map((hit) => (
         <Hit key={keyOf(hit)} hit={hit} />

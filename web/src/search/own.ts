@@ -1,12 +1,12 @@
 // What the person is looking for. It outlasts the list of chats, so that Back returns to the results, and is never stored.
 
 import { batch, computed, signal } from '@preact/signals';
-import type { SoughtKind } from '../api/types.gen.ts';
+import type { SearchFilterKind } from '../api/types.gen.ts';
 import { go } from '../route.ts';
 
 /** Filters say which messages are wanted, beside the words. */
 export interface Filters {
-  kind?: SoughtKind;
+  kind?: SearchFilterKind;
   from?: string; // User id.
   within?: number; // A conversation.
   when?: string; // See periods.ts.

@@ -1,6 +1,6 @@
 // When a message was written, as people remember it: lately, or in some year.
 
-import type { Sought } from '../api/types.gen.ts';
+import type { SearchFilter } from '../api/types.gen.ts';
 
 const day = 86_400_000;
 const lately: Record<string, number> = { week: 7 * day, month: 30 * day };
@@ -17,7 +17,7 @@ export const periods = (now: number) => [
   'earlier',
 ];
 
-export function boundsOf(period: string | undefined, now: number): Pick<Sought, 'since' | 'before'> {
+export function boundsOf(period: string | undefined, now: number): Pick<SearchFilter, 'since' | 'before'> {
   if (!period) return {};
   if (period === 'earlier') return { before: newYear(yearOf(now) - years + 1) };
   return lately[period]

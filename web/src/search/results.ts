@@ -3,7 +3,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { call, open, type Refused } from '../api/link.ts';
 import { paced } from '../api/pace.ts';
-import type { FoundConversation, FoundMessage, SearchMessagesResponse, Sought } from '../api/types.gen.ts';
+import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
 import { dialog, meet } from '../store/state.ts';
 import { hear, type Heard } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
@@ -38,20 +38,20 @@ const patience = () => Math.min(Math.max(pause, 6 * took), 1200);
 
 /** A Search is one question with all its pages. Only the current one changes the results. */
 class Search {
-  private readonly sought: Sought;
+  private readonly filter: SearchFilter;
   private readonly within?: number;
   private pages = 1;
   private meanwhile: Heard[] = []; // The events since the last page was asked for. It may be older than they are.
 
-  constructor(sought: Sought, within?: number) {
-    this.sought = sought;
+  constructor(filter: SearchFilter, within?: number) {
+    this.filter = filter;
     this.within = within;
   }
 
   first = (named: boolean) =>
     this.show(async () => {
       const [names, { found = [], ...page }] = await Promise.all([
-        namesFor(named ? this.sought.words : ''),
+        namesFor(named ? this.filter.words : ''),
         this.page(''),
       ]);
       return { ...names, ...page, hits: found };
@@ -59,7 +59,7 @@ class Search {
 
   next = (cursor: string) =>
     this.show(async () => {
-      const { found = [], cursor: next, unindexed, forgiven, older_comments } = await this.page(cursor);
+      const { found = [], cursor: next, unindexed, fuzzy, older_comments } = await this.page(cursor);
       const there = results.peek()!;
       this.pages++;
       return {
@@ -67,7 +67,7 @@ class Search {
         hits: [...there.hits, ...found],
         cursor: next,
         unindexed: there.unindexed || unindexed,
-        forgiven: there.forgiven || forgiven,
+        fuzzy: there.fuzzy || fuzzy,
         older_comments: there.older_comments || older_comments,
         refused: undefined,
       };
@@ -105,10 +105,10 @@ class Search {
   }
 
   private page(cursor: string) {
-    const { sought, within } = this;
+    const { filter, within } = this;
     return within
-      ? call('Search.Within', { conversation_id: within, sought, cursor })
-      : call('Search.Messages', { sought, cursor });
+      ? call('Search.Within', { conversation_id: within, filter, cursor })
+      : call('Search.Messages', { filter, cursor });
   }
 
   /** patiently waits while the person has made too many requests. */

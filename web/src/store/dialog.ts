@@ -90,4 +90,6 @@ export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.m
 
 /** moderates says whether the person has one of the rights that admins have by their rank. */
 export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS') =>
-  info?.special ? Boolean(info.special.rights?.includes(right)) : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;
+  info?.custom_rights
+    ? Boolean(info.custom_rights.rights?.includes(right))
+    : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;

@@ -122,7 +122,7 @@ const empties: PersonItem = {
   avatar: undefined,
   bio: undefined,
   presence: undefined,
-  named: undefined,
+  contact_name: undefined,
   friend: undefined,
   blocked: undefined,
   may_write: undefined,
@@ -142,7 +142,7 @@ export const everybody = () => {
 const nobody: Person = { user_id: '', gone: true };
 
 /** nameOf is what the person on this page calls somebody: by the name that they gave them, if they did. */
-export const nameOf = (p: Person) => whole(p.named) || ownName(p);
+export const nameOf = (p: Person) => whole(p.contact_name) || ownName(p);
 /** ownName is what somebody calls themselves. */
 export const ownName = (p: Person) => (p.gone ? t.deletedAccount : whole(p) || p.username || p.user_id);
 const whole = (name?: ContactName) => [name?.first_name, name?.last_name].filter(Boolean).join(' ');

@@ -28,7 +28,7 @@ export const isAsked = (d: Dialog, seq?: number) =>
 export const mayLeave = (d: Dialog, body?: Message['body']) =>
   !d.info?.protected &&
   !body?.auto_delete_seconds &&
-  !body?.forwarded?.fleeting &&
+  !body?.forwarded?.ephemeral &&
   !body?.content?.image?.once &&
   purposes.value.includes(body?.content?.voice ? 'transcription' : 'translation');
 

@@ -18,7 +18,8 @@ export function chooseLanguage(code: string) {
 }
 
 export const offer = signal<TranslationCapabilitiesResponse | undefined>(undefined);
-export const askOffer = async () => (offer.value = await knock('Translations.Capabilities', { language: language.value }));
+export const askOffer = async () =>
+  (offer.value = await knock('Translations.Capabilities', { language: language.value }));
 
 export function setAsked(now: readonly string[]) {
   asked.value = now;

@@ -350,7 +350,7 @@ function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
 /** Standing says what the person must know first: that they cannot do something, and why. */
 function Standing({ tribe }: { tribe: Known }) {
   const { conversation_id, ends_at } = tribe;
-  const restriction = dialog(conversation_id)?.info?.special?.restriction;
+  const restriction = dialog(conversation_id)?.info?.custom_rights?.restriction;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
   const note = (icon: IconName, says: string, warn = true, more?: preact.ComponentChildren) => (
     <p class={warn ? 'notice warn' : 'notice'} role="status">

@@ -72,8 +72,8 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
     void fresh.show().then(() =>
       requestAnimationFrame(() => {
         end.current?.closest('.scroll')?.scrollTo({ top: 0 });
-        end.current
-          ?.parentElement?.querySelector<HTMLElement>('.posted .author > button')
+        end.current?.parentElement
+          ?.querySelector<HTMLElement>('.posted .author > button')
           ?.focus({ preventScroll: true }); // The button has gone.
       }),
     );
