@@ -50,10 +50,10 @@ func run(m *testing.M) (code int, err error) {
 	return code, errors.Join(defaultServer.stop(), chromium.stop())
 }
 
-// build builds the server, unless KITH_BIN names an existing one, for example one
+// build builds the server, unless TEST_KITH_BIN names an existing one, for example one
 // built with -race. The build inherits GOFLAGS, so it shares the build cache.
 func build(dir string) (string, error) {
-	if path := os.Getenv("KITH_BIN"); path != "" {
+	if path := os.Getenv("TEST_KITH_BIN"); path != "" {
 		return filepath.Abs(path)
 	}
 	path := filepath.Join(dir, "kith")
