@@ -37,74 +37,90 @@ const (
 // means the folders below. Tests may import anything: the test of a feature runs the
 // simulation, and that of a gateway runs the host.
 var imports = map[string]string{
-	"actors/pb":                    "",
-	"actors/mutant":                "",
-	"actors/mutant/mutanttest":     "actors/mutant",                                    // Only for tests: no package may import it.
-	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim", // Only for tests: no package may import it.
-	"actors/policy":                "actors/pb",
-	"actors/entity":                "actors/pb actors/policy actors/mutant",
-	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
-	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
-	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
-	"actors/text":                  "actors/entity",
-	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
-	"actors/host":                  "actors/entity actors/pb actors/policy actors/mutant",
+	"geo":                         "",
+	"storage":                     "",
+	"storage/keyfile":             "",
+	"storage/objects":             "",
+	"storage/objects/objectstest": "storage/objects", // Only for tests: no package may import it.
+
 	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
-	"actors/sim":                   "actors/entity actors/host actors/pb actors/policy storage internal/export actors/mutant",
-	"storage":                      "actors/entity",
-	"storage/objects":              "",
-	"storage/objects/objectstest":  "storage/objects", // Only for tests: no package may import it.
-	"internal/media":               "",
-	"gateway/wire":                 "actors/entity actors/pb",
-	"gateway/auth":                 "actors/entity actors/pb actors/policy storage/keyfile",
-	"gateway/ratelimit":            "actors/entity actors/policy",
-	"gateway/session":              "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit",
-	"gateway/socket":               "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
-	"gateway/httpapi":              "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit internal/service/files internal/service/publicpages internal/legal/processors actors/conversation",
-	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo internal/legal",
-	"internal/service/files":       "actors/entity actors/pb storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
-	"internal/workgroup":           "",
+	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
+	"actors/entity":                "actors/pb actors/policy actors/mutant",
+	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
+	"actors/feature":               "actors/feature/ actors/entity",
+	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
+	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                    // Only for tests: no package may import it.
+	"actors/host":                  "actors/entity actors/pb actors/policy actors/mutant",
 	"actors/invoke":                "actors/entity",
-	"internal/outbound":            "",
-	"internal/service/webhooks":    "actors/entity actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
-	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
-	"internal/llm/fake":            "actors/entity internal/llm",
-	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/push":        "actors/entity actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
-	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
-	"internal/service/signin":      "actors/entity actors/pb actors/policy actors/user actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
-	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
-	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/monitor":             "actors/entity storage/keyfile",
-	"internal/service/console":     "actors/entity actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
-	"gateway/client":               "actors/entity actors/pb gateway/wire",
-	"gateway/client/phone":         "geo",
-	"gateway/certs":                "storage/keyfile",
-	"storage/keyfile":              "",
-	"gateway/socket/tlsloop":       "",
-	"geo":                          "",
-	"web":                          "",
-	"docs":                         "actors/entity actors/pb actors/policy web",
-	"internal/legal":               "actors/entity actors/pb actors/policy",
-	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
-	".":                            "actors/entity internal/cli", // The package that the main of a server calls.
-	"cmd":                          anything,
+	"actors/mutant":                "",
+	"actors/mutant/mutanttest":     "actors/mutant", // Only for tests: no package may import it.
+	"actors/pb":                    "",
+	"actors/policy":                "actors/pb",
+	"actors/sim":                   "actors/entity actors/host actors/pb actors/policy storage actors/mutant",
+	"actors/text":                  "actors/entity",
+	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
+
+	"gateway/auth":           "actors/entity actors/pb actors/policy storage/keyfile",
+	"gateway/certs":          "storage/keyfile",
+	"gateway/client":         "actors/entity actors/pb gateway/wire",
+	"gateway/client/phone":   "geo",
+	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit actors/conversation",
+	"gateway/ratelimit":      "actors/entity actors/policy",
+	"gateway/session":        "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit",
+	"gateway/socket":         "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
+	"gateway/socket/tlsloop": "",
+	"gateway/wire":           "actors/entity actors/pb",
+
 	"internal/cli":                 anything,
-	"internal/server":              anything,
 	"internal/config":              anything,
 	"internal/datadir":             anything,
 	"internal/demo":                anything,
-	"bench":                        anything,
-	"loadtest":                     anything,
-	"docs/example":                 ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
+	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
+	"internal/legal":               "actors/entity actors/pb actors/policy",
+	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
+	"internal/llm":                 "actors/entity storage/keyfile internal/outbound",
+	"internal/llm/fake":            "actors/entity internal/llm",
+	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
+	"internal/media":               "",
+	"internal/monitor":             "actors/entity storage/keyfile",
+	"internal/outbound":            "",
+	"internal/server":              anything,
+	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
+	"internal/service/console":     "actors/entity actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
+	"internal/service/files":       "actors/entity actors/pb storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
+	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo internal/legal",
+	"internal/service/push":        "actors/entity actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
+	"internal/service/signin":      "actors/entity actors/pb actors/policy actors/user actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
+	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/service/webhooks":    "actors/entity actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
+	"internal/workgroup":           "",
+
+	".":            "actors/entity internal/cli", // The package that the main of a server calls.
+	"bench":        anything,
+	"cmd":          ".",
+	"docs":         "actors/entity actors/pb actors/policy web",
+	"docs/example": ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
+	"servers":      ". actors/conversation actors/user actors/entity actors/pb actors/policy servers", // Copies of the example.
+	"loadtest":     anything,
+	"web":          "",
+}
+
+// levels orders the top-level folders. A package must not import one of a higher level.
+var levels = map[string]int{"geo": 1, "storage": 1, "actors": 2, "gateway": 3, "loadtest": 4, "internal": 5, "cmd": 6}
+
+// upwardImports lists the exceptions to that rule, by layer. Do not add to it.
+var upwardImports = map[string]string{
+	"actors/sim":      "internal/export",
+	"gateway/httpapi": "internal/service/files internal/service/publicpages internal/legal/processors",
+	"storage":         "actors/entity",
+	"loadtest":        "internal/config internal/llm/fake",
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
+var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example", "servers"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.
@@ -116,7 +132,7 @@ var clock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Ne
 
 // stateless lists the pure layers that keep no state between two Steps except in rows. A
 // variable there would be shared by all entities and would not be stored.
-var stateless = []string{"actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
+var stateless = []string{"actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example", "servers"}
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.
@@ -218,10 +234,19 @@ func (c *checker) checkImports() {
 		if importPath(i)+"/" == module {
 			pkg, ours = ".", true
 		}
-		if ours && !slices.Contains(allowed, anything) && !slices.Contains(allowed, layer(pkg)) {
+		switch {
+		case !ours || slices.Contains(strings.Fields(upwardImports[c.layer]), pkg):
+		case level(c.layer) > 0 && level(pkg) > level(c.layer):
+			c.say(i.Pos(), "%s may not import %s, which has a higher level", c.layer, pkg)
+		case !slices.Contains(allowed, anything) && !slices.Contains(allowed, layer(pkg)):
 			c.say(i.Pos(), "%s may not import %s, only %q", c.layer, pkg, allowed)
 		}
 	}
+}
+
+func level(pkg string) int {
+	top, _, _ := strings.Cut(pkg, "/")
+	return levels[top]
 }
 
 func importPath(i *ast.ImportSpec) string {
@@ -382,6 +407,9 @@ func TestArchitecture_RepositoryFollowsRules(t *testing.T) {
 	}
 }
 
+// withModule puts the real module path into the imports of a test source.
+var withModule = strings.NewReplacer(`"kith`, `"`+strings.TrimSuffix(module, "/"))
+
 // lines repeats a line of a sample source.
 func lines(n int, line string) string { return strings.Repeat(line+"\n", n) }
 
@@ -405,7 +433,8 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"another name for an import changes nothing", "gateway/wire/x.go", doc + `import wire "kith/actors/host"`, []string{"may not import actors/host"}},
 		{"a folder without a layer", "util/x.go", doc, []string{"folder util has no line"}},
 		{"no package may import package kith", "actors/host/x.go", doc + `import "kith"`, []string{"may not import ."}},
-		{"main may import everything", "cmd/kith/main.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
+		{"no import points upwards", "loadtest/x.go", doc + `import "kith/internal/server"`, []string{"higher level"}},
+		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 
 		{"no network", "actors/entity/x.go", doc + `import "net/http"`, []string{"imports net/http"}},
@@ -453,7 +482,7 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			got := check([]source{{path: c.path, text: []byte(c.text)}})
+			got := check([]source{{path: c.path, text: []byte(withModule.Replace(c.text))}})
 			for _, fault := range got {
 				if !slices.ContainsFunc(c.want, func(w string) bool { return strings.Contains(fault, w) }) {
 					t.Errorf("unexpected: %s", fault)
@@ -487,7 +516,7 @@ func TestArchitecture_OneCommentPerPackage(t *testing.T) {
 }
 
 func TestArchitecture_SkipsForeignFiles(t *testing.T) {
-	text := &fstest.MapFile{Data: []byte("// Package p.\npackage p\n\nimport \"kith/actors/host\"\n")}
+	text := &fstest.MapFile{Data: []byte("// Package p.\npackage p\n\nimport \"" + module + "actors/host\"\n")}
 	files, err := repository(fstest.MapFS{
 		"go.mod":                    {},
 		"actors/pb/p.go":            text,

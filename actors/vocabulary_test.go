@@ -13,42 +13,42 @@ import (
 // retiredWords maps words that must not appear in identifiers or paths to the standard terms.
 // "Follower" and "letter" are not listed, because they also have standard meanings.
 var retiredWords = map[string]string{
-	"beholder": "filter",
-	"bulletin": "commit results",
-	"chore":    "job",
-	"courier":  "sender",
-	"crew":     "work group",
-	"deed":     "action",
-	"depot":    "service",
-	"desk":     "service or handler",
-	"door":     "server, transport or listener",
-	"errand":   "job",
-	"film":     "video",
-	"meetup":   "meetup",
-	"glance":   "summary",
-	"inward":   "invoke",
-	"outlet":   "egress filter",
-	"parcel":   "payload",
-	"patience": "timeout",
-	"picture":  "image",
-	"plant":    "mutant",
-	"plea":     "removal request",
-	"plead":    "request removal",
-	"porch":    "peer listener",
-	"posing":   "false age",
-	"pulse":    "heartbeat",
-	"ration":   "daily quota",
-	"rejudge":  "recheck",
-	"shelf":    "blob index, directory or bucket",
-	"shelve":   "blob index, directory or bucket",
-	"showcase": "public pages",
-	"sieve":    "filter",
-	"stamp":    "revision or timestamp",
-	"standin":  "fake",
-	"stories":  "browser tests",
-	"story":    "browser test",
-	"veil":     "stub",
-	"warden":   "watchdog",
+	"beholder":  "filter",
+	"bulletin":  "commit results",
+	"chore":     "job",
+	"courier":   "sender",
+	"crew":      "work group",
+	"deed":      "action",
+	"depot":     "service",
+	"desk":      "service or handler",
+	"door":      "server, transport or listener",
+	"errand":    "job",
+	"film":      "video",
+	"gathering": "meetup",
+	"glance":    "summary",
+	"inward":    "invoke",
+	"outlet":    "egress filter",
+	"parcel":    "payload",
+	"patience":  "timeout",
+	"picture":   "image",
+	"plant":     "mutant",
+	"plea":      "removal request",
+	"plead":     "request removal",
+	"porch":     "peer listener",
+	"posing":    "false age",
+	"pulse":     "heartbeat",
+	"ration":    "daily quota",
+	"rejudge":   "recheck",
+	"shelf":     "blob index, directory or bucket",
+	"shelve":    "blob index, directory or bucket",
+	"showcase":  "public pages",
+	"sieve":     "filter",
+	"stamp":     "revision or timestamp",
+	"standin":   "fake",
+	"stories":   "browser tests",
+	"story":     "browser test",
+	"veil":      "stub",
+	"warden":    "watchdog",
 }
 
 var (
@@ -61,9 +61,12 @@ var (
 	sentenceName = regexp.MustCompile(`^Test(An?|The|What|Who|Whoever|No|Nobody|Nothing|Each|Every)[A-Z][a-z]`)
 )
 
+// libraryNames removes the names of other libraries that contain a retired word.
+var libraryNames = strings.NewReplacer("SetDtStampTime", "", "timeStamp", "")
+
 // findRetired returns the retired words in a path or in the identifiers of source code.
 func findRetired(code string) (found []string) {
-	for _, word := range identifierWord.FindAllString(commentOrString.ReplaceAllString(code, " "), -1) {
+	for _, word := range identifierWord.FindAllString(commentOrString.ReplaceAllString(libraryNames.Replace(code), " "), -1) {
 		for _, ending := range []string{"s", "d", "ed"} {
 			if stem := strings.TrimSuffix(strings.ToLower(word), ending); retiredWords[stem] != "" && !slices.Contains(found, stem) {
 				found = append(found, stem)
