@@ -28,14 +28,14 @@ export async function blocks(page) {
 export const claims = [];
 
 /** test adds a test, which gets a reader. */
-export function test(claim, tell) {
+export function test(name, body) {
   claims.push({
-    claim,
+    name,
     async run() {
       const reader = new Reader();
       reader.dir = await mkdtemp(join(tmpdir(), 'kith-docs-'));
       try {
-        await tell(reader);
+        await body(reader);
         assert.deepEqual(reader.errors, []);
       } finally {
         for (const end of reader.ends.reverse()) await end();

@@ -10,5 +10,5 @@ import './pages.test.mjs';
 describe('the documentation', { concurrency: 2 }, () => {
   before(() => shared.start());
   after(() => shared.stop());
-  for (const { claim, run } of claims) it(claim, { timeout: 300_000 }, run);
+  for (const { name, run } of claims) it(name, { timeout: 300_000 }, run);
 });

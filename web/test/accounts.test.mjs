@@ -10,11 +10,12 @@ import { story } from './story.mjs';
 import { shared, until } from './world.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
+const noMailServer = { port: 1, stop() {} };
 const address = 'ann@example.org';
 
-function withAccounts(claim, settings, tell) {
-  story(claim, async () => {
-    const [mail, corp, sms] = await Promise.all([mailServer(), provider(), carrier()]);
+function withAccounts(testName, settings, body, { sendsMail = true } = {}) {
+  story(testName, async () => {
+    const [mail, corp, sms] = await Promise.all([sendsMail ? mailServer() : noMailServer, provider(), carrier()]);
     const server = await Server.start(
       ...[
         'accounts=kith',
@@ -32,7 +33,7 @@ function withAccounts(claim, settings, tell) {
       return devices.at(-1).open(view);
     };
     try {
-      await tell({ server, sms, device, openProvider: () => corp.serves(url) });
+      await body({ server, sms, device, openProvider: () => corp.serves(url) });
       assert.deepEqual(
         devices.flatMap((d) => d.errors),
         [],
@@ -250,11 +251,13 @@ withAccounts(
     await lent.press('Add Second password');
     await lent.enters({ 'New password': 'correct horse' });
     await lent.looksAt('Needs no second password until');
+    let timeout = 1000;
     await until(true, async () => {
       await lent.page.reload();
+      timeout *= 2; // A slow machine must get enough time to load the page.
       return lent.page
         .getByText('A second password was set')
-        .waitFor({ timeout: 2000 })
+        .waitFor({ timeout })
         .then(
           () => true,
           () => false,
@@ -298,6 +301,7 @@ withAccounts(
     await ann.enters({ Password: 'correct horse' });
     await ann.isAnn();
   },
+  { sendsMail: false },
 );
 
 withAccounts(

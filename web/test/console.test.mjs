@@ -11,8 +11,8 @@ import { Server } from './server.mjs';
 import { story } from './story.mjs';
 import { shared, until } from './world.mjs';
 
-function inConsole(claim, tell) {
-  story(claim, async () => {
+function inConsole(testName, body) {
+  story(testName, async () => {
     const [endpoint, port] = await listening();
     const hook = { url: `http://127.0.0.1:${port}`, status: 200, taken: [] };
     endpoint.on('request', async (request, reply) => {
@@ -50,7 +50,7 @@ function inConsole(claim, tell) {
       await server.call(ann, 'Profiles.ClaimName', { username: 'annie' });
       const { conversation_id } = await server.call(ann, 'Groups.Create', { request_id: '1', name: 'Harbour' });
       const says = (text) => server.call(ann, 'Messages.Send', { conversation_id, content: { text: { text } } });
-      await tell({ server, hook, link, open, says, talk: conversation_id, page: await open(link) });
+      await body({ server, hook, link, open, says, talk: conversation_id, page: await open(link) });
       assert.deepEqual(errors, []);
     } finally {
       await Promise.all(contexts.map((c) => c.close()));

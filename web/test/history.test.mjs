@@ -90,8 +90,10 @@ story('a flood of messages is drawn in batches, so the page does not freeze', as
     new MutationObserver(() => window.drawn++).observe(log, { childList: true, subtree: true });
   });
   const flood = 400;
+  ann.link.silence(); // The messages arrive in one burst, however slowly they were sent.
   await Promise.all(Array.from({ length: flood }, (_, n) => bob.says(talk, `m-${n}`)));
   await bob.says(talk, 'That was all');
+  ann.link.mend();
   await until(true, () => isInView(ann, 'That was all'));
   const drawn = await ann.page.evaluate(() => window.drawn);
   assert.ok(drawn < flood / 2, `${flood} messages were drawn in ${drawn} steps`);
@@ -138,8 +140,7 @@ async function isInView(person, text) {
   const box = await person.log
     .getByText(text, { exact: true })
     .last()
-    .boundingBox({ timeout: 1000 })
-    .catch(() => null);
+    .evaluateAll(([element]) => (element?.checkVisibility() ? element.getBoundingClientRect().toJSON() : null));
   const log = await person.log.boundingBox();
   return box !== null && box.y >= log.y && box.y + box.height <= log.y + log.height;
 }

@@ -1,10 +1,18 @@
-// Runs all stories. `make browsers` does, too, and ONLY=quote runs some.
+// Runs the browser tests: all of them, or those of TIER=smoke or TIER=rest. See README.md.
 
 import { after, before, describe, it } from 'node:test';
 import { stories } from './story.mjs';
+import { selectTier } from './tiers.mjs';
 import { shared } from './world.mjs';
-import './town.test.mjs'; // First, because it waits longest.
+// The slowest files come first, so that no long test runs alone at the end.
+import './town.test.mjs';
 import './cluster.test.mjs';
+import './history.test.mjs';
+import './budget.test.mjs';
+import './accounts.test.mjs';
+import './console.test.mjs';
+import './files.test.mjs';
+import './live.test.mjs';
 import './tribes.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
@@ -15,31 +23,26 @@ import './talk.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
 import './roles.test.mjs';
-import './history.test.mjs';
 import './search.test.mjs';
 import './catchup.test.mjs';
 import './push.test.mjs';
 import './rooms.test.mjs';
 import './text.test.mjs';
 import './access.test.mjs';
-import './budget.test.mjs';
 import './more.test.mjs';
 import './profiles.test.mjs';
 import './people.test.mjs';
-import './live.test.mjs';
 import './modes.test.mjs';
 import './translate.test.mjs';
 import './pages.test.mjs';
 import './nearby.test.mjs';
-import './files.test.mjs';
-import './accounts.test.mjs';
-import './console.test.mjs';
 
-/** Three people wait most of the time, so two cores are enough for as many stories. */
-const concurrency = 3;
+/** Many tests wait for timers, so it takes five at once to keep two cores busy. */
+const concurrency = Number(process.env.CONCURRENCY || 5);
+const tests = selectTier(stories, process.env.TIER);
 
 describe('the web client', { concurrency }, () => {
-  before(() => shared.start());
+  before(() => shared.start({ preferShell: true }));
   after(() => shared.stop());
-  for (const { claim, run } of stories) it(claim, { timeout: 240_000 }, run);
+  for (const { name, run } of tests) it(name, { timeout: 240_000 }, run);
 });

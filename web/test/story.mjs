@@ -8,13 +8,13 @@ import { World } from './world.mjs';
 export const stories = [];
 
 /** story adds a test. If it fails, it says what each person had on their screen. */
-export function story(claim, tell) {
+export function story(name, body) {
   stories.push({
-    claim,
+    name,
     run: async (t) => {
       const world = new World();
       try {
-        await tell(world, t);
+        await body(world, t);
       } catch (error) {
         for (const p of world.people.filter((p) => p.page && !p.page.isClosed())) {
           const picture = join(tmpdir(), `kith-web-${p.id}.png`);

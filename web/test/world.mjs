@@ -1,7 +1,7 @@
 // The people of the tests, what they do in their browsers, and what they see there. Things
 // are found as a screen reader finds them: by role and name.
 
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import assert from 'node:assert/strict';
 import { chromium } from 'playwright-core';
 import { Link } from './link.mjs';
@@ -34,29 +34,38 @@ const unwanted = [
   'AimEnabled',
 ];
 
+const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
+
+function launch(executablePath) {
+  assert.ok(executablePath, 'chromium is not installed');
+  const args = ['--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${unwanted}`];
+  return chromium.launch({ executablePath, args, chromiumSandbox: false }); // Containers often forbid the sandbox.
+}
+
+/** The headless shell always denies notifications and the microphone, so it can test neither granting nor denying them. */
+const needsFullBrowser = ({ permissions } = {}) =>
+  permissions?.length === 0 || permissions?.some((p) => p === 'notifications' || p === 'microphone');
+
 /** What all stories share: one browser and one server. Each story has people of its own. */
 export const shared = {
-  async start() {
+  /** With preferShell, start uses Chromium's headless shell if it is installed: it needs about a fifth less CPU time. */
+  async start({ preferShell = false } = {}) {
     this.server = await Server.start(
       'tenants.demo.policy.revoke_direct_by_either=true',
       'tenants.demo.policy.revoke_window_direct=unlimited',
       'tenants.demo.push.insecure_endpoints=true',
       'tenants.demo.push.wait=100ms',
     );
-    this.browser = await chromium.launch({
-      executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
-      args: [
-        ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
-        '--disable-dev-shm-usage',
-        '--use-fake-device-for-media-stream',
-        '--disable-gpu',
-        `--disable-features=${unwanted}`,
-      ],
-    });
+    const shell = preferShell && which('chromium-headless-shell');
+    this.browser = await (shell ? launch(shell) : this.fullBrowser());
+  },
+  fullBrowser() {
+    return (this.full ??= launch(which('chromium')));
   },
   /** context opens a browser with nothing in it. Its worker waits for canWorkAlone, unless the settings speak of it. */
   async context(settings) {
-    const context = await this.browser.newContext({
+    const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
+    const context = await browser.newContext({
       viewport: { width: 1280, height: 800 },
       locale: 'en',
       ...settings,
@@ -66,7 +75,7 @@ export const shared = {
     return context;
   },
   async stop() {
-    await this.browser?.close();
+    for (const browser of new Set([this.browser, await this.full])) await browser?.close();
     await this.server?.stop();
   },
 };

@@ -1,0 +1,44 @@
+// Splits the browser tests into the tiers "smoke" and "rest".
+
+import assert from 'node:assert/strict';
+
+/** One main path per area, identified by the start of the test's name. None of these needs aiosmtpd. */
+const smokeTests = {
+  accessibility: 'one writes, edits and answers by keyboard alone',
+  accounts: 'an account with a password is linked to another service',
+  albums: 'two people fill an album',
+  assistant: 'somebody agrees, lets an assistant read a chat',
+  catchup: 'what was missed is quoted with its reasons',
+  console: 'in the console an operator',
+  drafts: 'a draft outlasts a reload',
+  feed: 'somebody finds a tribe by a word',
+  files: 'files: pictures that are chosen, pasted and dropped arrive',
+  groups: 'a group is made with whom one knows',
+  history: 'who reads old messages and writes',
+  location: 'a location is sent as a message',
+  meetups: 'an event has two seats for three people',
+  messaging: 'edits, read marks, reactions, typing and deletions',
+  nearby: 'nearby: three people find each other by area',
+  offline: 'what was written without a network is sent once',
+  people: 'two people become friends',
+  polls: 'people vote, see how the vote stands',
+  profiles: 'a new name is there for others at once',
+  push: 'a notification appears with the tab closed',
+  roles: 'roles: a moderator is made',
+  rooms: 'three people talk in a room',
+  search: 'a word is found and leads to its message',
+  translate: 'translate: a message is translated after the person has agreed',
+  tribes: 'three people found a tribe',
+};
+
+/** selectTier returns the tests of a tier, or all tests if no tier is given. */
+export function selectTier(tests, tier) {
+  const smoke = Object.values(smokeTests).map((prefix) => {
+    const matches = tests.filter((test) => test.name.startsWith(prefix));
+    assert.equal(matches.length, 1, `tiers.mjs: ${matches.length} tests start with "${prefix}", want 1`);
+    return matches[0];
+  });
+  if (!tier) return tests;
+  assert.ok(['smoke', 'rest'].includes(tier), `TIER is "${tier}", want "smoke" or "rest"`);
+  return tests.filter((test) => smoke.includes(test) === (tier === 'smoke'));
+}
