@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-const refusalsFile = "src/text/refusals.json"
+const refusalsFile = "src/i18n/refusals.json"
 
 var (
 	// refusal finds what a person can be told although their screen has sent a valid request.

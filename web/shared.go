@@ -5,7 +5,7 @@ import _ "embed"
 // The sources that the documentation shares with the client.
 var (
 	// Look is the stylesheet.
-	//go:embed src/look/kith.css
+	//go:embed src/ui/kith.css
 	Look string
 
 	// Logo is an SVG image.

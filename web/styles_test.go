@@ -18,7 +18,7 @@ func TestNoTwoScreensShareTheNameOfAClass(t *testing.T) {
 	}
 	owners := map[string]string{}
 	for _, sheet := range sheets {
-		if folder := filepath.Dir(sheet); folder == "src/look" || folder == "src/console" { // The first is for all, the second a page of its own.
+		if folder := filepath.Dir(sheet); folder == "src/ui" || folder == "src/console" { // The first is for all, the second a page of its own.
 			continue
 		}
 		text, err := os.ReadFile(sheet)

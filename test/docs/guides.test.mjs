@@ -5,10 +5,10 @@ import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import WebSocket from 'ws';
-import { Model } from '../../web/test/model.mjs';
+import { Model } from '../../web/test/fake-model.mjs';
 import { Server } from '../../web/test/server.mjs';
-import { shared, until, World } from '../../web/test/world.mjs';
-import { address, barriers, blocks, here, phone, test, usual } from './reader.mjs';
+import { shared, until, World } from '../../web/test/fixture.mjs';
+import { address, barriers, blocks, here, phone, test, usual } from './fixture.mjs';
 
 /** small are the variables of a server that a reader starts beside others. */
 const small = {
@@ -315,7 +315,7 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
   const network = await reader.link(shared.server.port);
   Object.assign(reader.env, { KITH: `http://127.0.0.1:${network.port}`, TOKEN: token, CHAT: conversation_id });
   const code = Object.fromEntries((await blocks('files')).map((b) => [b.name, b.code]));
-  await reader.adds('photo.jpg', await readFile(here('../../web/look/town.webp')));
+  await reader.adds('photo.jpg', await readFile(here('../../web/mockups/town.webp')));
   await reader.runs(code.upload);
   assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
 

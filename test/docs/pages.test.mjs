@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { Server } from '../../web/test/server.mjs';
-import { shared, until } from '../../web/test/world.mjs';
-import { address, barriers, phone, test } from './reader.mjs';
+import { shared, until } from '../../web/test/fixture.mjs';
+import { address, barriers, phone, test } from './fixture.mjs';
 
 test('somebody who has the web client finds a method on a phone, and tries it', async (reader) => {
   const token = shared.server.token('tester', 'docs');

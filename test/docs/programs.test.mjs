@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import Ajv from 'ajv';
 import { Server } from '../../web/test/server.mjs';
-import { World } from '../../web/test/world.mjs';
-import { address, get, here, test, usual } from './reader.mjs';
+import { World } from '../../web/test/fixture.mjs';
+import { address, get, here, test, usual } from './fixture.mjs';
 
 /** describes returns a function that checks JSON against a schema. It allows no field that the schema lacks. */
 function describes(text) {

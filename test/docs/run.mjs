@@ -1,8 +1,8 @@
 // Runs the code of the documentation against the built server. `make docs` does, too.
 
 import { after, before, describe, it } from 'node:test';
-import { shared } from '../../web/test/world.mjs';
-import { claims } from './reader.mjs';
+import { shared } from '../../web/test/fixture.mjs';
+import { claims } from './fixture.mjs';
 import './guides.test.mjs';
 import './programs.test.mjs';
 import './pages.test.mjs';

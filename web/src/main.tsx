@@ -3,36 +3,36 @@
 import { computed } from '@preact/signals';
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
-import './look/kith.css';
-import './accounts/own.ts';
-import { ended, open } from './api/link.ts';
+import './ui/kith.css';
+import './accounts/state.ts';
+import { ended, open } from './api/socket.ts';
 import { adopt, displaces, session, takeLink } from './api/session.ts';
-import { due } from './catchup/own.ts';
-import { keys } from './keys.ts';
+import { due } from './catchup/entry.ts';
+import { keys } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
-import { own } from './live/own.ts';
-import { PersonFace } from './look/face.tsx';
-import { hearHolding } from './look/hold.ts';
-import { Icon, Logo } from './look/icons.tsx';
-import { closeMenu, Menu } from './look/menu.tsx';
-import { Lazy } from './look/lazy.tsx';
-import { closeSheet, Sheets } from './look/sheet.tsx';
-import { Strip, Toast } from './look/strip.tsx';
-import { awaitTouch } from './lure.ts';
+import { own } from './location/state.ts';
+import { PersonFace } from './ui/avatar.tsx';
+import { hearHolding } from './ui/long-press.ts';
+import { Icon, Logo } from './ui/icons.tsx';
+import { closeMenu, Menu } from './ui/menu.tsx';
+import { Lazy } from './ui/lazy.tsx';
+import { closeSheet, Sheets } from './ui/sheet.tsx';
+import { Strip, Toast } from './banner.tsx';
+import { awaitTouch } from './ui/clickjacking.ts';
 import { Conversation } from './messages/conversation.tsx';
-import { nearby, offered } from './nearby/own.ts';
-import './people/askers.ts';
+import { nearby, offered } from './nearby/state.ts';
+import './people/requesters.ts';
 import { wanting } from './people/follows.ts';
-import { asking } from './people/pending.ts';
+import { asking } from './people/pending-friends.ts';
 import './profiles/appearance.ts';
-import './profiles/copy.ts';
+import './profiles/export-state.ts';
 import { begin as beginPresence } from './profiles/presence.ts';
-import { beginPush } from './push/own.ts';
+import { beginPush } from './push/entry.ts';
 import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { start } from './store/sync.ts';
-import { language, number, preferred, speak, t } from './text/index.ts';
+import { language, number, preferred, speak, t } from './i18n/index.ts';
 import { unreadNotices } from './tribes/activity.ts';
 
 /** Where the server has said that it offers no people nearby, their address is like an unknown one. */
@@ -45,11 +45,11 @@ function App() {
     document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
   }, [unread.value]);
   if (!me.value || (ended.value && !open.value))
-    return <Lazy load={() => import('./profiles/enter.tsx')} what="Enter" />;
+    return <Lazy load={() => import('./profiles/sign-in.tsx')} what="Enter" />;
   return (
     <>
       <Strip />
-      {own.value.live?.length ? <Lazy load={() => import('./live/strip.tsx')} what="LiveStrip" quiet /> : null}
+      {own.value.live?.length ? <Lazy load={() => import('./location/banner.tsx')} what="LiveStrip" quiet /> : null}
       {due.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="DueStrip" quiet />}
       <div
         class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
@@ -155,7 +155,7 @@ function Chat() {
   if (at.at === 'chat' && !dialog)
     return (
       <Lazy
-        load={() => import('./groups/outside.tsx')}
+        load={() => import('./groups/join.tsx')}
         what="Outside"
         props={{ conversation: at.conversation, link: at.link }}
       />
@@ -181,7 +181,7 @@ function Chat() {
     return (
       <Lazy
         key={dialog.peer}
-        load={() => import('./assistant/talk.tsx')}
+        load={() => import('./assistant/chat.tsx')}
         what="Talk"
         props={{ id: dialog.peer!, seq: at.seq, up: '#/' }}
       />
@@ -202,7 +202,7 @@ async function followLink(back?: string): Promise<boolean> {
   const asks = displaces(next);
   if (!asks && (await adopt(next))) return true;
   readRoute();
-  void import('./profiles/switch.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
+  void import('./profiles/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
 }
 

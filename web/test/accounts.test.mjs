@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import jsQR from 'jsqr';
-import { axe, barriers } from './access.test.mjs';
-import { carrier, mailServer, provider } from './outside.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { carrier, mailServer, provider } from './signin-services.mjs';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
 const noMailServer = { port: 1, stop() {} };

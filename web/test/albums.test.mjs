@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { picture } from './samples.mjs';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until } from './fixture.mjs';
 
 const goes = (person, to) =>
   person.page.evaluate((to) => {

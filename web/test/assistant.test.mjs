@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { axe, barriers } from './access.test.mjs';
-import { Model } from './model.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { Model } from './fake-model.mjs';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const sage = 'assistant~sage';
 

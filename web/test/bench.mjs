@@ -3,7 +3,7 @@
 // screen. Other programs on the machine do not change it much.
 // Only the time that an edit takes to reach somebody else is real time. `make bench` runs it.
 
-import { shared, World } from './world.mjs';
+import { shared, World } from './fixture.mjs';
 
 const slower = 4;
 const times = 40;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { get } from 'node:http';
-import { story } from './story.mjs';
+import { story } from './browser-test.mjs';
 
 const KB = 1000;
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { program, Server } from './server.mjs';
-import { until } from './world.mjs';
+import { until } from './fixture.mjs';
 
 const run = async (...words) => (await promisify(execFile)(program, words)).stdout;
 const isReady = (node) =>

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
 import { picture } from './samples.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const numbered = /\w+ \d+\./g;
 const numbersOf = async (name, reader) => (await reader.reads(new RegExp(`(?<=${name} )\\d+(?=\\.)`, 'g'))).map(Number);

@@ -5,11 +5,11 @@ import { execSync } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { json } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { axe, barriers } from './access.test.mjs';
-import { listening } from './outside.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { listening } from './signin-services.mjs';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until } from './fixture.mjs';
 
 function inConsole(testName, body) {
   story(testName, async () => {

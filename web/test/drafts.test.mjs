@@ -1,8 +1,8 @@
 // What people have written is not lost.
 
 import assert from 'node:assert/strict';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const draftOf = async (person, talk) =>
   (await person.call('Dialogs.List')).dialogs.find((d) => d.conversation_id === talk).settings?.draft?.text;

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { latLngToCell } from 'h3-js';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const tromso = { latitude: 69.649208, longitude: 18.955324 };
 

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { axe, barriers } from './access.test.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
 import { fetched, film, picture, sound, upload } from './samples.mjs';
-import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until } from './fixture.mjs';
 
 const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
 const sheet = (person) => person.page.getByRole('dialog');

@@ -1,8 +1,8 @@
 // Groups: who is in them, and who is not any more.
 
 import assert from 'node:assert/strict';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const numbered = /\b[a-z]-\d+(?!\d)/g;
 

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 /** The page holds at most this many messages. */
 const most = 240;

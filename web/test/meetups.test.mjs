@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { latLngToCell } from 'h3-js';
-import { axe, barriers } from './access.test.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
 const desk = { viewport: { width: 1440, height: 900 } };

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { shared, until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until } from './fixture.mjs';
 
 /** about opens the page about a chat. */
 async function about(person, chat) {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { latLngToCell } from 'h3-js';
-import { axe, barriers } from './access.test.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 // All stories have one server, so each has a town of its own.
 const at = (latitude, longitude) => ({ latitude, longitude, accuracy: 20 });

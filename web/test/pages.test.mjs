@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { film } from './samples.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 /** goes leads somebody to another screen. */
 const goes = (person, to) =>

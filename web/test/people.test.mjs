@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { shared, until, World } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared, until, World } from './fixture.mjs';
 
 /** audience returns for whom somebody's rule allows an act, as the server has it. */
 const audience = async (person, act) => (await person.call('Privacy.Get')).settings.find((s) => s.act === act).audience;

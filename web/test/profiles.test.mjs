@@ -1,8 +1,8 @@
 // What people say about themselves, and where they are signed in.
 
 import assert from 'node:assert/strict';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 /** sets fills in a field of the settings, which is saved when it is left. */
 async function sets(person, field, text) {

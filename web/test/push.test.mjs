@@ -1,9 +1,9 @@
 // Notifications: from the server through a push service to the worker, and off the screen again.
 
 import assert from 'node:assert/strict';
-import { Pushes } from './pushes.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { Pushes } from './fake-push.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 story(
   'a notification appears with the tab closed, goes when the message is revoked or read, and leads to the message',

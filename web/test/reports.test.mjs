@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { picture, sound, upload } from './samples.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 story('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (world) => {
   const [ann, bob] = await Promise.all([world.person('Ann'), world.person('Bob')]);

@@ -1,9 +1,9 @@
 // Roles, restrictions, links, requests to join and the admin log.
 
 import assert from 'node:assert/strict';
-import { axe, barriers } from './access.test.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const button = (where, name) => where.getByRole('button', { name, exact: true });
 const sheet = (p) => p.page.getByRole('dialog');

@@ -1,8 +1,8 @@
 // A room: people come and go, and nothing that is said is kept.
 
 import assert from 'node:assert/strict';
-import { axe, barriers } from './access.test.mjs';
-import { story } from './story.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
 
 story('three people talk in a room, one is removed, and nothing is kept', async (world) => {
   const [ann, bob, cat] = [

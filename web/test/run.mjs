@@ -1,25 +1,25 @@
 // Runs the browser tests: all of them, or those of TIER=smoke or TIER=rest. See README.md.
 
 import { after, before, describe, it } from 'node:test';
-import { stories } from './story.mjs';
+import { stories } from './browser-test.mjs';
 import { selectTier } from './tiers.mjs';
-import { shared } from './world.mjs';
+import { shared } from './fixture.mjs';
 // The slowest files come first, so that no long test runs alone at the end.
-import './town.test.mjs';
+import './demo.test.mjs';
 import './cluster.test.mjs';
 import './history.test.mjs';
 import './budget.test.mjs';
 import './accounts.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';
-import './live.test.mjs';
+import './location.test.mjs';
 import './tribes.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
 import './meetups.test.mjs';
 import './feed.test.mjs';
 import './assistant.test.mjs';
-import './talk.test.mjs';
+import './messaging.test.mjs';
 import './drafts.test.mjs';
 import './groups.test.mjs';
 import './roles.test.mjs';
@@ -28,8 +28,8 @@ import './catchup.test.mjs';
 import './push.test.mjs';
 import './rooms.test.mjs';
 import './text.test.mjs';
-import './access.test.mjs';
-import './more.test.mjs';
+import './accessibility.test.mjs';
+import './message-actions.test.mjs';
 import './profiles.test.mjs';
 import './people.test.mjs';
 import './modes.test.mjs';

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { shared } from './world.mjs';
+import { shared } from './fixture.mjs';
 
 /** made runs a function in an empty page. It returns an address with data. */
 async function made(make, ...values) {

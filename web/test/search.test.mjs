@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { axe, barriers } from './access.test.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 story(
   'a word is found and leads to its message: also with a typo, a filter and in Chinese, but not when it is deleted',

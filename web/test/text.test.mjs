@@ -1,8 +1,8 @@
 // Whatever people write and call themselves is text, and fits.
 
 import assert from 'node:assert/strict';
-import { story } from './story.mjs';
-import { shared } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { shared } from './fixture.mjs';
 
 const phone = { width: 390, height: 780 };
 

@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { sound, upload } from './samples.mjs';
 import { Server } from './server.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const phrases = {
   '¿Vienes mañana al puerto? Salimos a las ocho.': 'Are you coming to the harbour tomorrow? We leave at eight.',

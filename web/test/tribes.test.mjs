@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { picture } from './samples.mjs';
-import { story } from './story.mjs';
-import { until } from './world.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
 

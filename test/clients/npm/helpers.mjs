@@ -3,7 +3,7 @@
 
 import { afterEach, JSONClient, ProtobufClient, transport } from '#environment';
 import * as assert from './assert.mjs';
-import { decodeCard, decodeEvent, decodeReply, encodeRequest } from './contract.mjs';
+import { decodeCard, decodeEvent, decodeReply, encodeRequest } from './schema.mjs';
 import { order } from './control.mjs';
 
 export { order };

@@ -1,12 +1,12 @@
 // Each way to show who one is ends in a Proof, whether it is for signing in or for a change.
 
 import { signal } from '@preact/signals';
-import { installation, knock } from '../api/door.ts';
-import { Refused } from '../api/link.ts';
+import { installation, knock } from '../api/http.ts';
+import { Refused } from '../api/socket.ts';
 import type { FinishSignInRequest, Proof, SignInMethodsResponse } from '../api/types.gen.ts';
-import { language, t } from '../text/all.ts';
+import { language, t } from '../i18n/all.ts';
 import type { Show, Step } from './step.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
 export const ways = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);

@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Name, Rows } from '../look/rows.tsx';
-import { brief, moment } from '../text/all.ts';
-import { changeNumber, confirmed, remove, set, stopNewNumber, type Way } from './changes.ts';
-import { own } from './own.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Name, Rows } from '../ui/rows.tsx';
+import { brief, moment } from '../i18n/all.ts';
+import { changeNumber, confirmed, remove, set, stopNewNumber, type Way } from './credentials.ts';
+import { own } from './state.ts';
 import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { failed } from './step.tsx';
-import { nameOf, stopTakeBack, takeBack } from './takeback.ts';
-import { say } from './words.ts';
+import { nameOf, stopTakeBack, takeBack } from './reclaim.ts';
+import { say } from './strings.ts';
 
 export function Security() {
   useEffect(() => void askWays(), []);

@@ -4,10 +4,10 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { Refused } from '../api/link.ts';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { t } from '../text/all.ts';
-import { say } from './words.ts';
+import { Refused } from '../api/socket.ts';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { t } from '../i18n/all.ts';
+import { say } from './strings.ts';
 
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },

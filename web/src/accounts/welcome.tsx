@@ -3,16 +3,16 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { encode } from 'uqr';
-import { installation, knock, shelf, take } from '../api/door.ts';
-import type { Refused } from '../api/link.ts';
+import { installation, knock, shelf, take } from '../api/http.ts';
+import type { Refused } from '../api/socket.ts';
 import { forget, keep, random, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
-import { list, moment, t } from '../text/all.ts';
-import { newcomer, takenBack } from './own.ts';
+import { list, moment, t } from '../i18n/all.ts';
+import { newcomer, takenBack } from './state.ts';
 import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
 import { Form, why, type Button, type Step } from './step.tsx';
-import { inWords } from './takeback.ts';
-import { say } from './words.ts';
+import { inWords } from './reclaim.ts';
+import { say } from './strings.ts';
 
 /** now is the step after the first one. */
 const now = signal<Step | undefined>(undefined);

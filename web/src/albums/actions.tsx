@@ -1,26 +1,26 @@
 // Making an album, filling it, and what can be done about one picture.
 
 import { useSignal } from '@preact/signals';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import { random } from '../api/session.ts';
 import type { AlbumItemView, Readers } from '../api/types.gen.ts';
-import { examine } from '../files/offered.ts';
+import { examine } from '../files/inspect.ts';
 import { asItem, postWith } from '../files/send.ts';
 import type { Slide } from '../files/slides.ts';
 import { viewAmong } from '../files/viewer.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { Switch } from '../look/rows.tsx';
-import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { Switch } from '../ui/rows.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { go } from '../route.ts';
-import { everyPage } from '../store/mine.ts';
+import { everyPage } from '../store/resource.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { askFor, quietly, report } from '../tribes/actions.tsx';
-import { toPost } from '../tribes/parts.tsx';
-import { Audience, complete } from '../tribes/write.tsx';
-import { slideOf, type Album } from './parts.tsx';
-import { say } from './words.ts';
+import { toPost } from '../tribes/common.tsx';
+import { Audience, complete } from '../tribes/editor.tsx';
+import { slideOf, type Album } from './common.tsx';
+import { say } from './strings.ts';
 
 /** What the server takes. */
 const [longestTitle, longestCaption, mostItems] = [100, 300, 500];

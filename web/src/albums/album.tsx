@@ -1,19 +1,19 @@
 // An album in its post: a few pictures in a list of posts, and all of them when the post is open.
 
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { AlbumItemView, OwnRemovalRequest, PostItem } from '../api/types.gen.ts';
-import { askFor } from '../files/offer.ts';
-import { howFar } from '../files/parts.tsx';
+import { askFor } from '../files/picker.ts';
+import { howFar } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { pending, post } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { ahead, brief, number, t } from '../text/all.ts';
-import { useAsked, useAuthors, useListed } from '../tribes/asked.ts';
-import { toPost } from '../tribes/parts.tsx';
+import { ahead, brief, number, t } from '../i18n/all.ts';
+import { useAsked, useAuthors, useListed } from '../tribes/queries.ts';
+import { toPost } from '../tribes/common.tsx';
 import { ratios, textOf } from '../tribes/post.tsx';
-import { actions, howMany, Picture, touches, type Album } from './parts.tsx';
-import { say } from './words.ts';
+import { actions, howMany, Picture, touches, type Album } from './common.tsx';
+import { say } from './strings.ts';
 
 export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) {
   const { conversation_id = 0, seq = 0 } = item;

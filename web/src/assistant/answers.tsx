@@ -3,12 +3,12 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { AnswerReceipt, GeneratedEnding } from '../api/types.gen.ts';
-import { Face, hue, PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
+import { Face, hue, PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
 import { Quote } from '../messages/bubble.tsx';
 import { draftIn } from '../messages/drafts.ts';
 import { toAsk } from '../route.ts';
@@ -16,14 +16,14 @@ import { isAssistant, moderates, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { t } from '../text/index.ts';
-import { blocksOf, citedIn } from './blocks.ts';
-import { growing, stop, useGrowing } from './growing.ts';
-import { addressed } from './own.tsx';
-import type { Growing } from './pieces.ts';
+import { t } from '../i18n/index.ts';
+import { blocksOf, citedIn } from './markdown.ts';
+import { growing, stop, useGrowing } from './streaming.ts';
+import { addressed } from './entry.tsx';
+import type { Growing } from './chunks.ts';
 import { Prose } from './prose.tsx';
 import { handover, Receipt, useReceipt } from './receipt.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** watched has the texts that were on the screen a moment ago, by conversation and question. */
 const watched = new Map<string, string>();

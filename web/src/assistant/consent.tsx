@@ -1,15 +1,15 @@
 // What a person agrees to before their first question: who gets what.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import type { AssistantItem } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { hostOf } from '../messages/parts.ts';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { hostOf } from '../messages/spans.ts';
 import { random } from '../api/session.ts';
-import { t } from '../text/index.ts';
-import { assistants, offered, purpose } from './offered.ts';
-import { say } from './words.ts';
+import { t } from '../i18n/index.ts';
+import { assistants, offered, purpose } from './catalog.ts';
+import { say } from './strings.ts';
 
 /** askConsent goes on only if the person agrees. */
 export const askConsent = (then?: () => void) =>

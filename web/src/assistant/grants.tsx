@@ -2,25 +2,25 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { AssistantItem, Grant, GrantRequest } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { oneStop, toList } from '../look/arrows.ts';
-import { ChatFace } from '../look/face.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { Choice } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { oneStop, toList } from '../ui/keyboard.ts';
+import { ChatFace } from '../ui/avatar.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { Choice } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { isMinor } from '../people/minor.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { mine } from '../store/mine.ts';
+import { mine } from '../store/resource.ts';
 import { refusal } from '../store/outbox.ts';
 import { archived, chats, dialog, tribes } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';
-import { ahead, dated, lasting, t } from '../text/index.ts';
-import { hasAll, wordsOf } from '../text/search.ts';
+import { ahead, dated, lasting, t } from '../i18n/index.ts';
+import { hasAll, wordsOf } from '../i18n/search.ts';
 import { Policy, where } from './consent.tsx';
-import { offered } from './offered.ts';
-import { say } from './words.ts';
+import { offered } from './catalog.ts';
+import { say } from './strings.ts';
 
 const grants = mine<readonly Grant[]>({
   key: 'grants',

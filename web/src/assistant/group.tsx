@@ -3,16 +3,16 @@
 import type { AssistantItem } from '../api/types.gen.ts';
 import { sayWhoNot } from '../groups/invite.tsx';
 import { invite } from '../groups/acquaintances.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Name } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Name } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { askConsent, Policy, where } from './consent.tsx';
 import { granting, range, revoke, untilWhen, useGrants } from './grants.tsx';
-import { assistant, offered } from './offered.ts';
-import { say } from './words.ts';
+import { assistant, offered } from './catalog.ts';
+import { say } from './strings.ts';
 
 /** adding returns the sheet in which one of some assistants is added to a group. */
 export const adding = (conversation: number, among: readonly AssistantItem[]) => () => {

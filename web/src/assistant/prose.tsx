@@ -3,11 +3,11 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { AnswerSource } from '../api/types.gen.ts';
-import { partsOf } from '../messages/parts.ts';
-import { drawn } from '../messages/words.tsx';
+import { partsOf } from '../messages/spans.ts';
+import { drawn } from '../messages/message-text.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
-import { spansOf, textsOf, type Block } from './blocks.ts';
-import { say } from './words.ts';
+import { spansOf, textsOf, type Block } from './markdown.ts';
+import { say } from './strings.ts';
 
 /** Sources are undefined while they are being asked for. A number that has none stays text. */
 type Sources = readonly AnswerSource[] | undefined;

@@ -2,23 +2,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '../api/types.gen.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { ChatFace, PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Name } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { gist } from '../messages/gist.ts';
+import { ChatFace, PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Name } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { gist } from '../messages/preview.ts';
 import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
 import type { Heard } from '../store/sync.ts';
-import { dated, t } from '../text/index.ts';
-import { useAsked } from '../tribes/asked.ts';
+import { dated, t } from '../i18n/index.ts';
+import { useAsked } from '../tribes/queries.ts';
 import { toSource } from './prose.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** What a growing answer has shown is remembered for so many ms, so that its message has it from its first picture on. */
 export const handover = 2000;

@@ -1,16 +1,16 @@
 // The section "Ask": what the person has missed, and the assistants. On a server without a model the overview is all of it.
 
-import Overview from '../catchup/Overview.tsx';
+import Overview from '../catchup/overview.tsx';
 import { directWith } from '../dialogs/direct.ts';
-import { oneStop } from '../look/arrows.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
+import { oneStop } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { route, toAsk } from '../route.ts';
 import { isAssistant } from '../store/dialog.ts';
-import { number, t } from '../text/index.ts';
-import { assistants } from './offered.ts';
-import { say } from './words.ts';
+import { number, t } from '../i18n/index.ts';
+import { assistants } from './catalog.ts';
+import { say } from './strings.ts';
 
 const overview = 'overview';
 
@@ -55,7 +55,7 @@ export function Ask() {
         </section>
       )}
       {talks ? (
-        <Lazy key={who} load={() => import('./talk.tsx')} what="Talk" props={{ id: who, up: toAsk() }} />
+        <Lazy key={who} load={() => import('./chat.tsx')} what="Talk" props={{ id: who, up: toAsk() }} />
       ) : (
         <section class="talk" aria-label={say.overview}>
           <header class="bar">

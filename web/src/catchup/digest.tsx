@@ -2,15 +2,15 @@
 
 import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { PersonFace } from '../look/face.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { closeSheet } from '../look/sheet.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { closeSheet } from '../ui/sheet.tsx';
 import { hasPosts, isAssistant } from '../store/dialog.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
-import { dated, moment, number } from '../text/index.ts';
-import { Better } from './better.tsx';
+import { dated, moment, number } from '../i18n/index.ts';
+import { Better } from './ask-assistant.tsx';
 import { toMessage, wordsOf, writerOf } from './quotes.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export const quotesOf = (m?: MissedResponse | null) => m?.highlights?.map((h) => h.quote!) ?? [];
 

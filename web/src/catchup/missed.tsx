@@ -1,18 +1,18 @@
 // "What did I miss?" in one conversation.
 
 import { useSignal } from '@preact/signals';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { MissedRequest } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { searchIn, typed } from '../search/own.ts';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { searchIn, typed } from '../search/state.ts';
 import { dialog } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { moment, t } from '../text/index.ts';
-import { useAsked } from '../tribes/asked.ts';
+import { moment, t } from '../i18n/index.ts';
+import { useAsked } from '../tribes/queries.ts';
 import { Highlights, howMany, quotesOf, SumUp, Topics, Writers } from './digest.tsx';
 import { touches } from './quotes.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const day = 86_400_000;
 

@@ -6,8 +6,8 @@ import { toChat, toComment, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import type { Heard } from '../store/sync.ts';
-import { t } from '../text/index.ts';
-import { shifts } from '../tribes/asked.ts';
+import { t } from '../i18n/index.ts';
+import { shifts } from '../tribes/queries.ts';
 
 type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'parent_id' | 'post'>;
 

@@ -1,15 +1,15 @@
 // Asks when a message is to come back.
 
 import { useSignal } from '@preact/signals';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { moments } from '../messages/moments.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { moments } from '../messages/time-presets.ts';
 import { Time } from '../messages/scheduled.tsx';
 import { post } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
-import { ahead, t } from '../text/index.ts';
+import { ahead, t } from '../i18n/index.ts';
 import { timesIn } from './times.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const hour = 3_600_000;
 

@@ -1,17 +1,17 @@
 // The person's reminders: as a list, and above every screen when their time has come.
 
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { ReminderItem } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { pending, post } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { ahead, moment } from '../text/index.ts';
-import { useAsked } from '../tribes/asked.ts';
-import { Better, chosen } from './better.tsx';
-import { openRemind } from './own.ts';
+import { ahead, moment } from '../i18n/index.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { Better, chosen } from './ask-assistant.tsx';
+import { openRemind } from './entry.ts';
 import { toMessage, touches, wordsOf, writerOf } from './quotes.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** useReminders returns undefined until they are known. Nothing of a hidden chat is shown, also if it was hidden since. */
 function useReminders(): readonly ReminderItem[] | undefined {

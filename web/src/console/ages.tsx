@@ -1,8 +1,8 @@
 // People who may be too young, and what the operator decides about them.
 
-import { once, tenant, useAsk } from './ask.ts';
-import { moment } from './figures.ts';
-import { Card, doubt, Page, Table, usePages, UserLink, type Paged } from './parts.tsx';
+import { once, tenant, useAsk } from './api.ts';
+import { moment } from './metrics.ts';
+import { Card, doubt, Page, Table, usePages, UserLink, type Paged } from './components.tsx';
 
 interface Doubted {
   id: string;

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { date, instant, lasting, minute, number, roundStep, runs, type Figure, type Past } from './figures.ts';
+import { date, instant, lasting, minute, number, roundStep, runs, type Figure, type Past } from './metrics.ts';
 
 /** In px: the height of the lines, and the room around them and for a label. */
 const [height, side, above, below, labelRoom] = [220, 44, 24, 26, 110];

@@ -1,9 +1,9 @@
 // The nodes of a cluster, as this one sees them.
 
-import { Icon } from '../look/icons.tsx';
-import { useAsk } from './ask.ts';
-import { bytes, lasting, moment, number } from './figures.ts';
-import { Card, Facts, Page, Table } from './parts.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { useAsk } from './api.ts';
+import { bytes, lasting, moment, number } from './metrics.ts';
+import { Card, Facts, Page, Table } from './components.tsx';
 
 interface Node {
   name: string;

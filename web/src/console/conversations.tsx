@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { once, tenant, useAsk } from './ask.ts';
-import { instant, moment, number } from './figures.ts';
-import { Asks, Card, Facts, Page, Table, TalkLink, useFilter, usePages, UserLink, type Paged } from './parts.tsx';
+import { once, tenant, useAsk } from './api.ts';
+import { instant, moment, number } from './metrics.ts';
+import { Asks, Card, Facts, Page, Table, TalkLink, useFilter, usePages, UserLink, type Paged } from './components.tsx';
 import { Recorded } from './users.tsx';
 
 interface Talk {

@@ -1,9 +1,9 @@
 // What the server sends: webhooks, dead letters, and the codes of a development server.
 
 import { useEffect } from 'preact/hooks';
-import { once, tenant, useAsk } from './ask.ts';
-import { count, instant, lasting, number, report } from './figures.ts';
-import { act, Card, Facts, Page, Table, TalkLink } from './parts.tsx';
+import { once, tenant, useAsk } from './api.ts';
+import { count, instant, lasting, number, report } from './metrics.ts';
+import { act, Card, Facts, Page, Table, TalkLink } from './components.tsx';
 
 interface Attempt {
   at: string;

@@ -1,11 +1,11 @@
 // What needs the operator comes first, then the figures.
 
 import { signal, useSignal } from '@preact/signals';
-import { Icon } from '../look/icons.tsx';
-import { once, tenant, useAsk, type Asked } from './ask.ts';
+import { Icon } from '../ui/icons.tsx';
+import { once, tenant, useAsk, type Asked } from './api.ts';
 import { Chart, Spark } from './chart.tsx';
-import { bytes, number, report, size, type Figure, type Report } from './figures.ts';
-import { Card, Notice, Page, Table, Tabs } from './parts.tsx';
+import { bytes, number, report, size, type Figure, type Report } from './metrics.ts';
+import { Card, Notice, Page, Table, Tabs } from './components.tsx';
 import type { Tables } from './storage.tsx';
 
 export const span = signal('hour');

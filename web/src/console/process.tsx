@@ -1,9 +1,9 @@
 // The running process: what it has logged, and how it is configured.
 
 import { useSignal } from '@preact/signals';
-import { useAsk } from './ask.ts';
-import { instant, number } from './figures.ts';
-import { Card, Page, Table, Tabs, useFilter } from './parts.tsx';
+import { useAsk } from './api.ts';
+import { instant, number } from './metrics.ts';
+import { Card, Page, Table, Tabs, useFilter } from './components.tsx';
 
 interface Line {
   time: string;

@@ -3,10 +3,10 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ReportCaseItem } from '../api/types.gen.ts';
-import { spelled } from '../tribes/spelled.ts';
-import { ask, once, tenant, useAsk } from './ask.ts';
-import { moment } from './figures.ts';
-import { Card, doubt, Facts, Page, Table, tell, usePages, UserLink } from './parts.tsx';
+import { spelled } from '../tribes/extract-text.ts';
+import { ask, once, tenant, useAsk } from './api.ts';
+import { moment } from './metrics.ts';
+import { Card, doubt, Facts, Page, Table, tell, usePages, UserLink } from './components.tsx';
 import { Recorded } from './users.tsx';
 
 interface Place {

@@ -1,8 +1,8 @@
 // The store: what is in it and why, and its copies.
 
-import { tenant, useAsk } from './ask.ts';
-import { bytes, instant, lasting, moment, number, report } from './figures.ts';
-import { act, Asks, Card, Facts, Page, Table, useFilter } from './parts.tsx';
+import { tenant, useAsk } from './api.ts';
+import { bytes, instant, lasting, moment, number, report } from './metrics.ts';
+import { act, Asks, Card, Facts, Page, Table, useFilter } from './components.tsx';
 
 export interface Tables {
   counted: number;

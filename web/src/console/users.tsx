@@ -1,8 +1,8 @@
 // People and their devices, and who has looked at them.
 
 import { ageOf, AgeReports, type Age } from './ages.tsx';
-import { ask, once, tenant, useAsk } from './ask.ts';
-import { day, instant, moment } from './figures.ts';
+import { ask, once, tenant, useAsk } from './api.ts';
+import { day, instant, moment } from './metrics.ts';
 import {
   act,
   Asks,
@@ -17,7 +17,7 @@ import {
   usePages,
   UserLink,
   type Paged,
-} from './parts.tsx';
+} from './components.tsx';
 
 interface Device {
   id: string;

@@ -1,7 +1,7 @@
 // The chat with one person, which may not be there yet.
 
 import { effect } from '@preact/signals';
-import { call, type Refused } from '../api/link.ts';
+import { call, type Refused } from '../api/socket.ts';
 import { go, route, toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { refusal } from '../store/outbox.ts';

@@ -7,18 +7,18 @@ import { archived, chats, log, me, nameOf, person, requests } from '../store/sta
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
 import { invitations } from '../groups/invitations.ts';
-import { oneStop, toList } from '../look/arrows.ts';
-import { ChatFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
-import { Requests } from '../look/requests.tsx';
-import { openSheet } from '../look/sheet.tsx';
-import { gist } from '../messages/gist.ts';
+import { oneStop, toList } from '../ui/keyboard.ts';
+import { ChatFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { Requests } from '../ui/requests.tsx';
+import { openSheet } from '../ui/sheet.tsx';
+import { gist } from '../messages/preview.ts';
 import { go, route, toChat } from '../route.ts';
-import { asking, endSearch, filtered, filters, searching, typed } from '../search/own.ts';
-import { brief, number, t } from '../text/index.ts';
-import { hasAll, wordsOf } from '../text/search.ts';
+import { asking, endSearch, filtered, filters, searching, typed } from '../search/state.ts';
+import { brief, number, t } from '../i18n/index.ts';
+import { hasAll, wordsOf } from '../i18n/search.ts';
 import { chatMenu } from './menu.ts';
 import { typingIn } from './typing.ts';
 
@@ -100,7 +100,7 @@ export function Chats() {
       {shown.length || toArchive || place === 'requests' || asking.value ? (
         <ul class="dialogs scroll" key={asking.value} {...oneStop}>
           {place === 'requests' && !asking.value && (
-            <Lazy load={() => import('../groups/invited.tsx')} what="Invitations" />
+            <Lazy load={() => import('../groups/invitation-list.tsx')} what="Invitations" />
           )}
           {shown.map((d) => (
             <li key={d.conversation_id}>
@@ -108,7 +108,7 @@ export function Chats() {
             </li>
           ))}
           {asking.value && (
-            <Lazy load={() => import('../search/found.tsx')} what="Found" props={{ above: shown }} quiet />
+            <Lazy load={() => import('../search/result-list.tsx')} what="Found" props={{ above: shown }} quiet />
           )}
           {toArchive && (
             <li>

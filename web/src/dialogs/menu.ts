@@ -1,13 +1,13 @@
 // What can be done with a chat without opening it.
 
-import { openMissed } from '../catchup/own.ts';
+import { openMissed } from '../catchup/entry.ts';
 import { isAssistant, isMuted, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change, chats, person } from '../store/state.ts';
-import { openMenu } from '../look/menu.tsx';
+import { openMenu } from '../ui/menu.tsx';
 import { clearable } from '../messages/limits.ts';
-import { t } from '../text/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
+import { t } from '../i18n/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
 
@@ -74,7 +74,7 @@ export function chatMenu(event: Event, d: Dialog) {
       icon: 'bin',
       name: t.clear,
       bad: true,
-      act: async () => (await import('../people/ways.tsx')).askClear(d),
+      act: async () => (await import('../people/actions.tsx')).askClear(d),
     },
     Boolean(d.peer) &&
       !person(d.peer!).gone &&
@@ -83,7 +83,7 @@ export function chatMenu(event: Event, d: Dialog) {
         name: d.side === 'CLOSED' ? t.unblock : t.block,
         bad: d.side !== 'CLOSED',
         act: async () => {
-          const ways = await import('../people/ways.tsx');
+          const ways = await import('../people/actions.tsx');
           (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!);
         },
       },

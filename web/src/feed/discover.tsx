@@ -2,21 +2,21 @@
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import type { DiscoverRequest } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { isMinor } from '../people/age.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { isMinor } from '../people/report-age.tsx';
 import { toTribe } from '../route.ts';
 import { me } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { useListed } from '../tribes/asked.ts';
-import { Edge, Nothing, sentence } from '../tribes/parts.tsx';
-import { say as ofTribes } from '../tribes/words.ts';
-import { Found, keyOf } from './found.tsx';
+import { t } from '../i18n/all.ts';
+import { useListed } from '../tribes/queries.ts';
+import { Edge, Nothing, sentence } from '../tribes/common.tsx';
+import { say as ofTribes } from '../tribes/strings.ts';
+import { Found, keyOf } from './result.tsx';
 import { Listing } from './listing.tsx';
-import { near, Near, NearSays } from './near.tsx';
-import { Top } from './parts.tsx';
-import { say } from './words.ts';
+import { near, Near, NearSays } from './area.tsx';
+import { Top } from './header.tsx';
+import { say } from './strings.ts';
 
 type Kind = keyof typeof say.kinds;
 

@@ -2,24 +2,24 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { PostItem } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { seen } from '../messages/reading.ts';
+import { Icon } from '../ui/icons.tsx';
+import { seen } from '../messages/read-marker.ts';
 import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { shifts, useNewPosts, useListed } from '../tribes/asked.ts';
-import { discovers } from '../tribes/offers.ts';
-import { keyOf } from '../tribes/own.ts';
-import { Edge, Nothing, TribeFace, type Rights } from '../tribes/parts.tsx';
+import { t } from '../i18n/all.ts';
+import { shifts, useNewPosts, useListed } from '../tribes/queries.ts';
+import { discovers } from '../tribes/discovery.ts';
+import { keyOf } from '../tribes/state.ts';
+import { Edge, Nothing, TribeFace, type Rights } from '../tribes/common.tsx';
 import { Kept } from '../tribes/post.tsx';
 import { cardOf, Unread, Welcome } from '../tribes/tribes.tsx';
 import { Layers } from '../tribes/wall.tsx';
-import { say as ofTribes } from '../tribes/words.ts';
-import { Top } from './parts.tsx';
-import { say } from './words.ts';
+import { say as ofTribes } from '../tribes/strings.ts';
+import { Top } from './header.tsx';
+import { say } from './strings.ts';
 
 const feeds = (d?: Dialog) =>
   (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;

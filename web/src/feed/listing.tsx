@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, type Refused } from '../api/link.ts';
+import { call, type Refused } from '../api/socket.ts';
 import type { SetListedPageRequest } from '../api/types.gen.ts';
-import { Name, Rows, Switch } from '../look/rows.tsx';
+import { Name, Rows, Switch } from '../ui/rows.tsx';
 import { tagsIn } from '../nearby/tags.ts';
 import { refusal } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
-import { useAsked } from '../tribes/asked.ts';
-import { sentence } from '../tribes/parts.tsx';
-import { choice } from './choices.ts';
-import { chooseDistrict } from './near.tsx';
-import { say } from './words.ts';
+import { t } from '../i18n/all.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { sentence } from '../tribes/common.tsx';
+import { choice } from './consent.ts';
+import { chooseDistrict } from './area.tsx';
+import { say } from './strings.ts';
 
 /** What the server takes: ten tags of 30 characters. */
 const longestTags = 320;
@@ -46,7 +46,7 @@ function Marks() {
       });
   };
   const [{ value: middle }, place] = useAsked(
-    async () => own?.district && (await import('../tribes/home.ts')).middleOf(own.district),
+    async () => own?.district && (await import('../tribes/home-area.ts')).middleOf(own.district),
     () => false,
   );
   useEffect(() => {

@@ -1,22 +1,22 @@
 // Recommendations, for whoever has chosen them. Each says why it is here. They are never among the posts of the feed.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import type { Recommendation as Item } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { isMinor } from '../people/age.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { isMinor } from '../people/report-age.tsx';
 import { toTribe } from '../route.ts';
 import { refusal } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
-import { useAsked } from '../tribes/asked.ts';
-import { Nothing, sentence } from '../tribes/parts.tsx';
-import { say as ofTribes } from '../tribes/words.ts';
-import { choice } from './choices.ts';
-import { Found, keyOf } from './found.tsx';
-import { near, Near, NearSays } from './near.tsx';
-import { Top } from './parts.tsx';
-import { say } from './words.ts';
+import { t } from '../i18n/all.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { Nothing, sentence } from '../tribes/common.tsx';
+import { say as ofTribes } from '../tribes/strings.ts';
+import { choice } from './consent.ts';
+import { Found, keyOf } from './result.tsx';
+import { near, Near, NearSays } from './area.tsx';
+import { Top } from './header.tsx';
+import { say } from './strings.ts';
 
 export function Recommended() {
   const { on, set } = choice('recommendations');
@@ -98,7 +98,7 @@ function List() {
     );
   return (
     <>
-      <Lazy load={() => import('../catchup/better.tsx')} what="Advise" quiet />
+      <Lazy load={() => import('../catchup/ask-assistant.tsx')} what="Advise" quiet />
       {shown.map((r) => (
         <div key={keyOf(r.what!)} class="reasoned" role="group" aria-label={reasonOf(r)}>
           <p class="small">

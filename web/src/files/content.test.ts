@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { find, forget, keep, most } from './cache.ts';
 import { layout, takesCaption, withCaption } from './content.ts';
-import { inAlbums } from './offered.ts';
+import { inAlbums } from './inspect.ts';
 import { resampled } from './waveform.ts';
 
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);

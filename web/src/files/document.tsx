@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import { random } from '../api/session.ts';
-import { Icon, type IconName } from '../look/icons.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
 import { refusal, uploading, type Sending } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { bytes, t } from '../text/index.ts';
+import { bytes, t } from '../i18n/index.ts';
 import { download, isFinal, pause, troubleOf, type Trouble } from './fetch.ts';
 import type { Carrier } from './frame.tsx';
-import { endOf, noteEnd, recall } from './once.ts';
-import { howFar, Ring, troubleIcons } from './parts.tsx';
-import { say } from './words.ts';
+import { endOf, noteEnd, recall } from './view-once.ts';
+import { howFar, Ring, troubleIcons } from './common.tsx';
+import { say } from './strings.ts';
 
 interface Lined {
   icon: IconName;

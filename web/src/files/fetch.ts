@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { knock, renew, renews } from '../api/door.ts';
-import { open, Refused } from '../api/link.ts';
+import { knock, renew, renews } from '../api/http.ts';
+import { open, Refused } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';

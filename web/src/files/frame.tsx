@@ -2,8 +2,8 @@
 // fills it has been loaded.
 
 import type { Content } from '../api/types.gen.ts';
-import { Lazy } from '../look/lazy.tsx';
-import { Words } from '../messages/words.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Words } from '../messages/message-text.tsx';
 import type { Message } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout } from './content.ts';
@@ -24,7 +24,7 @@ export interface Carrier {
   sending?: Sending;
 }
 
-const load = () => import('./inside.tsx');
+const load = () => import('./attachment.tsx');
 
 export function Carried(carrier: Carrier) {
   const text = captionOf(carrier.content);

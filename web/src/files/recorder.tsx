@@ -3,15 +3,15 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { Icon } from '../look/icons.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { refusal } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { t } from '../text/index.ts';
-import { alone, length } from './parts.tsx';
+import { t } from '../i18n/index.ts';
+import { alone, length } from './common.tsx';
 import { sendVoice } from './send.ts';
 import { resampled } from './waveform.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** The loudness is measured every so many ms. So many of the last are on the screen, and so many go with the message. */
 const [pace, shown, sent] = [60, 120, 100];

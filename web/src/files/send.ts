@@ -1,19 +1,19 @@
 // Puts files into the outbox, and takes them out again.
 
 import { signal } from '@preact/signals';
-import type { Method, Request } from '../api/link.ts';
+import type { Method, Request } from '../api/socket.ts';
 import { random } from '../api/session.ts';
 import type { AlbumItem, Content } from '../api/types.gen.ts';
-import { confirm } from '../look/sheet.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import { begin, draftIn, keepDraft } from '../messages/drafts.ts';
-import { load, save } from '../store/keep.ts';
+import { load, save } from '../store/persist.ts';
 import { lastSeq } from '../store/log.ts';
 import { discard, outbox, post, type Part, type Sending } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
-import { t } from '../text/index.ts';
+import { t } from '../i18n/index.ts';
 import { captionOf, itemsOf, withCaption } from './content.ts';
-import { inAlbums, type Offered } from './offered.ts';
-import { say } from './words.ts';
+import { inAlbums, type Offered } from './inspect.ts';
+import { say } from './strings.ts';
 
 /** progress says how many bytes of something in the outbox have left, by its id. Other tabs hear it, too. */
 export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});

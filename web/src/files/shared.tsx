@@ -2,21 +2,21 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { usePages } from '../groups/paged.ts';
-import { Icon } from '../look/icons.tsx';
+import { usePages } from '../groups/pagination.ts';
+import { Icon } from '../ui/icons.tsx';
 import { toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
-import { brief, language, t } from '../text/index.ts';
+import { brief, language, t } from '../i18n/index.ts';
 import { refOf } from './content.ts';
 import { Document } from './document.tsx';
 import { whenGone } from './fetch.ts';
 import { slidesOf } from './slides.ts';
 import { Tile } from './tile.tsx';
 import { Voice } from './voice.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 type Kind = keyof typeof say.kinds;
 

@@ -1,6 +1,6 @@
 // The pictures and films of a conversation, one after the other.
 
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { AlbumItem } from '../api/types.gen.ts';
 import type { Message } from '../store/log.ts';
 import { dialog } from '../store/state.ts';

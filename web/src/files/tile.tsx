@@ -3,13 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { AlbumItem, Image } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { t } from '../text/index.ts';
+import { Icon } from '../ui/icons.tsx';
+import { t } from '../i18n/index.ts';
 import type { Size } from './cache.ts';
 import { isFinal, useFile } from './fetch.ts';
 import type { Carrier } from './frame.tsx';
-import { length, Troubled, useBlur, useUnsent } from './parts.tsx';
-import { say } from './words.ts';
+import { length, Troubled, useBlur, useUnsent } from './common.tsx';
+import { say } from './strings.ts';
 
 /** The small thumbnail has so many px. On a dense screen one of them may cover one and a half. */
 const small = 320;

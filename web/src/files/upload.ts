@@ -3,15 +3,15 @@
 
 import { effect } from '@preact/signals';
 import { Upload, type DetailedError } from 'tus-js-client';
-import { renews } from '../api/door.ts';
-import { call, open, refusalOf, Refused } from '../api/link.ts';
+import { renews } from '../api/http.ts';
+import { call, open, refusalOf, Refused } from '../api/socket.ts';
 import { session } from '../api/session.ts';
-import { load } from '../store/keep.ts';
+import { load } from '../store/persist.ts';
 import { flush, outbox, refuse, replace, uploading, type Part, type Sending } from '../store/outbox.ts';
 import { keep } from './cache.ts';
 import { freshToken, pause } from './fetch.ts';
 import { blobsOf, report } from './send.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** Without HTTP/2 a browser has six connections to a server. The others are left for what is fetched. */
 const atOnce = 3;

@@ -3,24 +3,24 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { open, type Refused } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { open, type Refused } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { closeSheet, cover, openSheet } from '../look/sheet.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { closeSheet, cover, openSheet } from '../ui/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
-import { moment, t } from '../text/index.ts';
+import { moment, t } from '../i18n/index.ts';
 import { captionOf } from './content.ts';
 import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
-import { Film } from './film.tsx';
-import { noteEnd } from './once.ts';
-import { Troubled, useAddress, useBlur } from './parts.tsx';
+import { Film } from './video.tsx';
+import { noteEnd } from './view-once.ts';
+import { Troubled, useAddress, useBlur } from './common.tsx';
 import { earlier, later, slidesOf, type Slide } from './slides.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 import { useZoom } from './zoom.ts';
 
 export const view = (conversation: number, message: Message, index: number) =>

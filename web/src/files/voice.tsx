@@ -3,15 +3,15 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { uploading } from '../store/outbox.ts';
-import { number, t } from '../text/index.ts';
+import { number, t } from '../i18n/index.ts';
 import { Line } from './document.tsx';
 import { download, isFinal, useFile } from './fetch.ts';
 import type { Carrier } from './frame.tsx';
-import { alone, decoded, length, Ring, troubleIcons } from './parts.tsx';
+import { alone, decoded, length, Ring, troubleIcons } from './common.tsx';
 import { resampled } from './waveform.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const bars = 44;
 const speeds = [1, 1.5, 2];

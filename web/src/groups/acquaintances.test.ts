@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 
 const members: Record<number, string[]> = { 7: ['ann', 'bob', 'cat'], 8: ['ann', 'bob', 'dan'] };
-vi.mock('../api/link.ts', () => ({
+vi.mock('../api/socket.ts', () => ({
   call: async (_: string, r: { conversation_id: number }) => ({
     members: members[r.conversation_id]!.map((user_id) => ({ user_id })),
   }),

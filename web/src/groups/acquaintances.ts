@@ -2,9 +2,9 @@
 // these can be invited, and the server wants to know from where.
 
 import { computed, signal } from '@preact/signals';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { everyPage } from '../store/mine.ts';
+import { everyPage } from '../store/resource.ts';
 import { post } from '../store/outbox.ts';
 import { chats, dialogs, me } from '../store/state.ts';
 

@@ -3,32 +3,32 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Choice, Rows } from '../look/rows.tsx';
-import { openSheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Choice, Rows } from '../ui/rows.tsx';
+import { openSheet } from '../ui/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { useAutoDelete } from '../messages/autodelete.ts';
-import { offered } from '../nearby/own.ts';
+import { offered } from '../nearby/state.ts';
 import { Portrait as Somebody } from '../profiles/person.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { Own } from '../people/followers.tsx';
-import { Ways } from '../people/ways.tsx';
-import { Quiet } from '../push/quiet.tsx';
+import { Ways } from '../people/actions.tsx';
+import { Quiet } from '../push/mute.tsx';
 import { toChat } from '../route.ts';
 import { moderates, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { me, person } from '../store/state.ts';
 import { visit } from '../store/sync.ts';
-import { lasting, t } from '../text/all.ts';
-import { InCommon } from './common.tsx';
+import { lasting, t } from '../i18n/all.ts';
+import { InCommon } from './common-groups.tsx';
 import { editing } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { Leave } from './leave.tsx';
 import { Link } from './link.tsx';
 import { Modes } from './modes.tsx';
-import { Portrait } from './portrait.tsx';
-import { useThere } from './there.ts';
+import { Portrait } from './header.tsx';
+import { useThere } from './presence.ts';
 
 export function Details({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
@@ -133,7 +133,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           {(joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
           {group.value && (joinable || (isAdmin(d) && offered.value)) && (
             <Lazy
-              load={() => import('../nearby/put.tsx')}
+              load={() => import('../nearby/group-place.tsx')}
               what="OnMap"
               props={{ conversation, admin: isAdmin(d), joinable }}
               quiet
@@ -141,7 +141,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           )}
           <Leave dialog={d} />
         </Rows>
-        <Lazy load={() => import('./crowd.tsx')} what="Crowd" props={{ dialog: d, group }} />
+        <Lazy load={() => import('./member-tabs.tsx')} what="Crowd" props={{ dialog: d, group }} />
       </div>
     </>
   );

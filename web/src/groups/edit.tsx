@@ -2,9 +2,9 @@
 
 import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';
-import { closeSheet, Sheet } from '../look/sheet.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { post } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 
 export const editing = (group: GetGroupResponse) => () => {
   const name = useSignal(group.name ?? '');

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { hear } from '../store/sync.ts';
 

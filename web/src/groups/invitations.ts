@@ -1,7 +1,7 @@
 // Groups and channels to which somebody has invited the person, until they accept or decline.
 
 import type { GetGroupResponse, Invitation } from '../api/types.gen.ts';
-import { mine, type Deed } from '../store/mine.ts';
+import { mine, type Deed } from '../store/resource.ts';
 
 export interface Invited extends Invitation {
   to: GetGroupResponse;

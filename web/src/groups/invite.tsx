@@ -1,11 +1,11 @@
 // Brings people into a group or channel, and says who could not be brought.
 
-import { openSheet, closeSheet, Sheet } from '../look/sheet.tsx';
+import { openSheet, closeSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { list, t } from '../text/all.ts';
+import { list, t } from '../i18n/all.ts';
 import { invite, type Absent } from './acquaintances.ts';
 import { Link } from './link.tsx';
-import { picking } from './pick.tsx';
+import { picking } from './people-picker.tsx';
 
 /** inviteTo returns the sheet in which they are chosen. */
 export const inviteTo = (conversation: number, there: readonly string[], open: boolean) =>

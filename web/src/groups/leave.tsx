@@ -1,11 +1,11 @@
 // Leaving a group or channel, and ending it for everybody.
 
-import { Icon } from '../look/icons.tsx';
-import { confirm } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import { go } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 
 /** Leave is not for an owner who would leave others behind: they read what to do first. */
 export function Leave({ dialog: d }: { dialog: Dialog }) {

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { toChat } from '../route.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
 

@@ -1,12 +1,12 @@
 // The privacy settings of one chat.
 
 import type { DialogInfo } from '../api/types.gen.ts';
-import { Switch } from '../look/rows.tsx';
+import { Switch } from '../ui/rows.tsx';
 import { hasPosts, moderates, type Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { change } from '../store/state.ts';
 import { soon } from '../store/sync.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;

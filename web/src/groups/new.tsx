@@ -2,19 +2,19 @@
 // group, or the first subscribers of a channel.
 
 import { useSignal, type Signal } from '@preact/signals';
-import { open as connected, type Refused } from '../api/link.ts';
+import { open as connected, type Refused } from '../api/socket.ts';
 import { openDirect } from '../dialogs/direct.ts';
-import { Icon } from '../look/icons.tsx';
-import { Switch } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Switch } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { inCommon, invite } from './acquaintances.ts';
 import { sayWhoNot } from './invite.tsx';
 import { linked } from './link.tsx';
-import { Pick } from './pick.tsx';
+import { Pick } from './people-picker.tsx';
 
 export function NewChat() {
   const chosen = useSignal<readonly string[]>([]);

@@ -1,14 +1,14 @@
 // Whom an admin has removed: they cannot come back by themselves.
 
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { BannedUser } from '../api/types.gen.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Wait } from '../look/wait.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Wait } from '../ui/skeleton.tsx';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { ahead, brief, t } from '../text/all.ts';
-import { usePages } from './paged.ts';
-import { say } from './words.ts';
+import { ahead, brief, t } from '../i18n/all.ts';
+import { usePages } from './pagination.ts';
+import { say } from './strings.ts';
 
 export function Removed({ conversation: conversation_id }: { conversation: number }) {
   const { items, end } = usePages<BannedUser>(

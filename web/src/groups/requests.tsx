@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { GetGroupResponse, JoinRequestItem } from '../api/types.gen.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Wait } from '../look/wait.tsx';
-import { noteAskers, noteYes } from '../people/askers.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Wait } from '../ui/skeleton.tsx';
+import { noteAskers, noteYes } from '../people/requesters.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief, t } from '../text/all.ts';
-import { askBan } from './member.tsx';
-import { say } from './words.ts';
+import { brief, t } from '../i18n/all.ts';
+import { askBan } from './moderation.tsx';
+import { say } from './strings.ts';
 
 /** JoinRequests has one page. The next ones come as these are decided: each change brings a new group. */
 export function JoinRequests({ group }: { group: GetGroupResponse }) {

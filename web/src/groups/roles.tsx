@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals';
 import type { CustomRole, GetGroupResponse } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Choice, Name } from '../look/rows.tsx';
-import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Choice, Name } from '../ui/rows.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { post } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
-import { named, summary } from './member.tsx';
+import { t } from '../i18n/all.ts';
+import { named, summary } from './moderation.tsx';
 import { allRights, difference, meant, type Right } from './rights.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export function CustomRoles({ group }: { group: GetGroupResponse }) {
   return (

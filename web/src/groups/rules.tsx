@@ -2,13 +2,13 @@
 
 import type { Signal } from '@preact/signals';
 import type { GetGroupResponse, Role } from '../api/types.gen.ts';
-import { Choice, Rows, Switch } from '../look/rows.tsx';
+import { Choice, Rows, Switch } from '../ui/rows.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { Dissolve } from './leave.tsx';
 import { everyday, meant } from './rights.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined> }) {
   const conversation_id = d.conversation_id!;

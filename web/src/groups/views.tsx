@@ -1,10 +1,10 @@
 // How many subscribers have had a post of a channel on their screen.
 
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
-import { Icon } from '../look/icons.tsx';
-import { each } from '../store/each.ts';
-import { number, t } from '../text/index.ts';
+import { call } from '../api/socket.ts';
+import { Icon } from '../ui/icons.tsx';
+import { each } from '../store/per-conversation.ts';
+import { number, t } from '../i18n/index.ts';
 
 const known = each<ReadonlyMap<number, number>>(new Map());
 

@@ -1,16 +1,16 @@
 // The menus of a meetup: for calendars, and for whoever organises or moderates it.
 
-import { call, type Refused } from '../api/link.ts';
+import { call, type Refused } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
-import { openMenu, type placeOf } from '../look/menu.tsx';
-import { confirm } from '../look/sheet.tsx';
+import { openMenu, type placeOf } from '../ui/menu.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { subscribe } from './calendar.tsx';
 import type { Live } from './card.tsx';
 import { isOn } from './row.tsx';
 import { dayOf } from './times.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 type At = ReturnType<typeof placeOf>;
 

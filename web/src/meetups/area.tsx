@@ -4,12 +4,12 @@
 import { useSignal } from '@preact/signals';
 import { latLngToCell } from 'h3-js';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { Point } from '../look/earth.ts';
-import { distance } from '../look/ground.tsx';
+import type { Point } from '../ui/geo.ts';
+import { distance } from '../ui/map.tsx';
 import { position } from '../nearby/locate.ts';
 import { middleOf } from '../nearby/outlines.ts';
 import { km } from '../nearby/spots.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const resolution = 8;
 

@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
-import { Icon } from '../look/icons.tsx';
-import { openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
-import { useAsked } from '../tribes/asked.ts';
-import { sentence } from '../tribes/parts.tsx';
-import { say } from './words.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { sentence } from '../tribes/common.tsx';
+import { say } from './strings.ts';
 
 /** subscribe is about all meetups of a tribe, or with 0 about the person's own. */
 export const subscribe = (tribe: number) => openSheet(() => <Subscription tribe_id={tribe} />);

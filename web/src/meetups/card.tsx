@@ -2,23 +2,23 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useId, useRef } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { placeOf } from '../look/menu.tsx';
-import { Words } from '../messages/words.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { placeOf } from '../ui/menu.tsx';
+import { Words } from '../messages/message-text.tsx';
 import { readRoute, route } from '../route.ts';
-import { everyPage } from '../store/mine.ts';
-import { useAsked } from '../tribes/asked.ts';
-import { reachable } from '../tribes/parts.tsx';
+import { everyPage } from '../store/resource.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { reachable } from '../tribes/common.tsx';
 import { Folded } from '../tribes/post.tsx';
-import { Answering, Ticket } from './answer.tsx';
-import { toDate, touches } from './coming.ts';
+import { Answering, Ticket } from './rsvp.tsx';
+import { toDate, touches } from './upcoming.ts';
 import { dotted, isOn, isOver, keyOf, Leaf, now, room, standing } from './row.tsx';
 import { beginning, dayOf, span, spanThere, until, zoneName } from './times.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export interface Live {
   g: MeetupItem;
@@ -289,7 +289,7 @@ function Who({ g, renew }: Live) {
   );
 }
 
-const showPeople = (live: Live) => void import('./people.tsx').then((m) => m.showPeople(live));
+const showPeople = (live: Live) => void import('./attendees.tsx').then((m) => m.showPeople(live));
 
 function Tools({ g, renew }: Live) {
   const menu = (which: 'calendarMenu' | 'meetupMenu') => (e: Event) => {

@@ -3,23 +3,23 @@
 import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import type { MeetupItem, Readers, RecurrenceEvery } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Choice, Name } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Choice, Name } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { pointIn } from '../nearby/spots.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
-import { number, t } from '../text/all.ts';
-import { sentence } from '../tribes/parts.tsx';
+import { number, t } from '../i18n/all.ts';
+import { sentence } from '../tribes/common.tsx';
 import { readersOf } from '../tribes/post.tsx';
-import { say as ofPosts } from '../tribes/words.ts';
-import { Audience, complete } from '../tribes/write.tsx';
+import { say as ofPosts } from '../tribes/strings.ts';
+import { Audience, complete } from '../tribes/editor.tsx';
 import type { Live } from './card.tsx';
 import { day, knows, ownZone, startingAt, wall, zoneName, type Walls } from './times.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 import './meetups.css';
 
 /** What the server takes. */

@@ -2,19 +2,19 @@
 
 import { useSignal } from '@preact/signals';
 import { Fragment, type ComponentChildren } from 'preact';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
-import { format, t } from '../text/all.ts';
+import { format, t } from '../i18n/all.ts';
 import { unhidden } from '../tribes/activity.ts';
-import { useAsked, useListed } from '../tribes/asked.ts';
-import { Nothing, type Rights } from '../tribes/parts.tsx';
+import { useAsked, useListed } from '../tribes/queries.ts';
+import { Nothing, type Rights } from '../tribes/common.tsx';
 import { NextMeetup } from './card.tsx';
-import { touches } from './coming.ts';
+import { touches } from './upcoming.ts';
 import { MeetupRow, isOver, keyOf } from './row.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 interface Coming {
   coming: readonly MeetupItem[];

@@ -3,10 +3,10 @@
 import { signal } from '@preact/signals';
 import type { MeetupItem } from '../api/types.gen.ts';
 import { onDevice, serverNow } from '../store/time.ts';
-import { format } from '../text/all.ts';
-import { toDate } from './coming.ts';
+import { format } from '../i18n/all.ts';
+import { toDate } from './upcoming.ts';
 import { beginning, day, minute, span } from './times.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 import './meetups.css';
 
 let timer = 0;

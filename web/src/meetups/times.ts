@@ -2,7 +2,7 @@
 // into a moment, so that one place decides about the hours that clocks skip or show twice.
 
 import { serverNow } from '../store/time.ts';
-import { format, language, within } from '../text/index.ts';
+import { format, language, within } from '../i18n/index.ts';
 
 export const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 

@@ -5,23 +5,23 @@ import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
-import { openRemind } from '../catchup/own.ts';
+import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../files/content.ts';
-import { Icon } from '../look/icons.tsx';
-import { closeMenu, openMenu, type Item } from '../look/menu.tsx';
-import { confirm } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeMenu, openMenu, type Item } from '../ui/menu.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { t } from '../text/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
-import { choose } from './chosen.ts';
+import { t } from '../i18n/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { choose } from './selection.ts';
 import { answer, edit, editable } from './composer.tsx';
-import { pickEmoji } from './emojis.ts';
+import { pickEmoji } from './pick-emoji.ts';
 import { forwardable, openForward } from './forward.ts';
 import { revocable } from './limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
 import { isOver, isPoll, pollNow } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';
-import { openWho } from './who.ts';
+import { openWho } from './open-participants.ts';
 
 /** quick are the reactions that are one tap away. */
 const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
@@ -89,7 +89,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       moderates(d, 'BAN') && {
         icon: 'out',
         name: t.removeAuthor,
-        act: async () => (await import('../groups/member.tsx')).askBan(conversation, message.by!),
+        act: async () => (await import('../groups/moderation.tsx')).askBan(conversation, message.by!),
       },
     !mine &&
       d.info?.parent_id && {

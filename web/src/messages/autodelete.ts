@@ -1,9 +1,9 @@
 // After how many seconds the new messages of a conversation delete themselves.
 
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
-import { load, save } from '../store/keep.ts';
+import { call, open } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
+import { load, save } from '../store/persist.ts';
 import { autoDelete, shortest } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { hear } from '../store/sync.ts';

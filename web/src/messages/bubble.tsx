@@ -1,32 +1,32 @@
 // One message on the screen.
 
-import { open as online } from '../api/link.ts';
+import { open as online } from '../api/socket.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
 import { again, discard, pending, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
-import { answers } from '../assistant/own.tsx';
+import { answers } from '../assistant/entry.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
 import { Carried, frameOf } from '../files/frame.tsx';
 import { Views } from '../groups/views.tsx';
-import { hue, isArt } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
-import { openMenu } from '../look/menu.tsx';
+import { hue, isArt } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { openMenu } from '../ui/menu.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { toChat } from '../route.ts';
-import { clock, moment, t } from '../text/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
+import { clock, moment, t } from '../i18n/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
 import { messageMenu } from './actions.tsx';
-import { choosing } from './chosen.ts';
-import { gist } from './gist.ts';
+import { choosing } from './selection.ts';
+import { gist } from './preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
-import { Words } from './words.tsx';
+import { Words } from './message-text.tsx';
 
 interface Shown {
   dialog: Dialog;
@@ -139,8 +139,8 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
   );
 }
 
-const place = () => import('../live/place.tsx');
-const shared = () => import('../tribes/shared.tsx');
+const place = () => import('../location/message.tsx');
+const shared = () => import('../tribes/shared-post.tsx');
 
 /** opens are the ways to the menu of a message, besides its button. */
 const opens = (menu: (e: Event) => void) => ({

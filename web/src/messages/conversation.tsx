@@ -1,30 +1,30 @@
 // An open chat: who it is, what is pinned, the messages, who is typing, and where one writes.
 
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { typingIn } from '../dialogs/typing.ts';
-import { usePlaced } from '../groups/placed.ts';
-import { howMany, useThere } from '../groups/there.ts';
-import { ChatFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
+import { usePlaced } from '../groups/on-map.ts';
+import { howMany, useThere } from '../groups/presence.ts';
+import { ChatFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
 import { whetherThere } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
-import { searchIn } from '../search/own.ts';
-import { lasting, t } from '../text/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
+import { searchIn } from '../search/state.ts';
+import { lasting, t } from '../i18n/index.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
 import { may } from './actions.tsx';
 import { useAutoDelete } from './autodelete.ts';
-import { chosenIn } from './chosen.ts';
-import { Choosing } from './choosing.tsx';
+import { chosenIn } from './selection.ts';
+import { Choosing } from './selection-bar.tsx';
 import { Composer } from './composer.tsx';
 import { History } from './history.tsx';
-import { askScheduled, countScheduled, scheduledIn } from './later.ts';
+import { askScheduled, countScheduled, scheduledIn } from './schedule.ts';
 import { PinnedLine } from './pins.tsx';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
@@ -68,7 +68,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </p>
       )}
       {d.info?.type === 'GROUP' && !d.info.large && (
-        <Lazy load={() => import('../groups/unwanted.tsx')} what="Unwanted" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../groups/blocked-notice.tsx')} what="Unwanted" props={{ dialog: d }} quiet />
       )}
       {d.info?.protected && (
         <p class="kept small soft">
@@ -93,7 +93,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
       ) : d.info?.custom_rights ? (
-        <Lazy load={() => import('../groups/why.tsx')} what="WhyNot" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../groups/restriction.tsx')} what="WhyNot" props={{ dialog: d }} quiet />
       ) : (
         <p class="closed small soft">{t.onlyAdmins}</p>
       )}
@@ -102,7 +102,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
 }
 
 /** side is loaded for requests and for chats with somebody who is blocked. */
-const side = () => import('../people/side.tsx');
+const side = () => import('../people/request-bar.tsx');
 
 /** about says who is there: presence in a direct, how many in a group. */
 const about = (d: Dialog) => (d.peer ? whetherThere(person(d.peer).presence) : howMany(d));

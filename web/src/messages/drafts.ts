@@ -2,7 +2,7 @@
 // holds only what the server has not acknowledged, so it never writes an old draft over a new one.
 
 import type { Draft } from '../api/types.gen.ts';
-import { each } from '../store/each.ts';
+import { each } from '../store/per-conversation.ts';
 import { pending, post } from '../store/outbox.ts';
 import { change, dialog } from '../store/state.ts';
 

@@ -1,11 +1,11 @@
 import { h } from 'preact';
-import { openSheet } from '../look/sheet.tsx';
+import { openSheet } from '../ui/sheet.tsx';
 import type { Message } from '../store/log.ts';
 
 export const forwardable = ({ body: { content } }: Message) => !content?.image?.once && !content?.live;
 
 /** openForward asks where copies of some messages are to go. */
 export async function openForward(conversation: number, seqs: number[]) {
-  const { Forward } = await import('./forwarding.tsx');
+  const { Forward } = await import('./forward-sheet.tsx');
   openSheet(() => h(Forward, { conversation, seqs }));
 }

@@ -2,24 +2,24 @@
 // the part moves, and what they look at stays where it is.
 
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { open } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { open } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { messagesOf, type Log } from '../store/log.ts';
 import type { Sending } from '../store/outbox.ts';
-import { saidIn } from '../store/said.ts';
+import { saidIn } from '../store/pending-messages.ts';
 import { me } from '../store/state.ts';
 import { catchingUp, visit } from '../store/sync.ts';
-import { Answers } from '../assistant/own.tsx';
+import { Answers } from '../assistant/entry.tsx';
 import { refOf } from '../files/content.ts';
-import { aside } from '../look/arrows.ts';
-import { Icon } from '../look/icons.tsx';
-import { covered } from '../look/sheet.tsx';
+import { aside } from '../ui/keyboard.ts';
+import { Icon } from '../ui/icons.tsx';
+import { covered } from '../ui/sheet.tsx';
 import { route } from '../route.ts';
-import { number, t } from '../text/index.ts';
+import { number, t } from '../i18n/index.ts';
 import { askReactions } from './reactions.tsx';
-import { Turns } from './turns.tsx';
+import { Turns } from './message-groups.tsx';
 import { View } from './view.ts';
 
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {

@@ -1,9 +1,9 @@
 // For how long the server lets people edit and revoke, so that nothing is offered that it would refuse.
 
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '../api/types.gen.ts';
 import { moderates, type Dialog } from '../store/dialog.ts';
-import { load, save } from '../store/keep.ts';
+import { load, save } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
 import { hear } from '../store/sync.ts';

@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { each } from '../store/each.ts';
+import { each } from '../store/per-conversation.ts';
 import { dialog, everybody, me, nameOf, person, type Person } from '../store/state.ts';
-import { PersonFace } from '../look/face.tsx';
-import { t } from '../text/index.ts';
-import { plain } from '../text/search.ts';
-import { asked, mention, type Written } from './marks.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { t } from '../i18n/index.ts';
+import { plain } from '../i18n/search.ts';
+import { asked, mention, type Written } from './entities.ts';
 
 /** The server does not search members. Of a larger group the first ones are offered, and those that `seek` finds. */
 const most = 500;

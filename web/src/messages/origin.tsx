@@ -1,9 +1,9 @@
 // Where words come from that are not those of their author. Whatever shows a post, a comment or an excerpt says so.
 
 import type { Forwarded, Generated } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/index.ts';
+import { t } from '../i18n/index.ts';
 import './origin.css';
 
 /** Search and quotes say only whether it is so. */

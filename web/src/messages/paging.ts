@@ -2,7 +2,7 @@
 // that nothing moves when it is there.
 
 import type { Signal } from '@preact/signals';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { Event } from '../api/types.gen.ts';
 import { after, firstSeq, fromPage, lastSeq, messagesOf, newer, older, type Log, type Page } from '../store/log.ts';
 import { hear, page } from '../store/sync.ts';

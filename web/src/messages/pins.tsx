@@ -3,16 +3,16 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { PinItem } from '../api/types.gen.ts';
-import { call, open } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call, open } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import { overdue, type Message } from '../store/log.ts';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-import { Icon } from '../look/icons.tsx';
-import { openSheet } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
-import { t } from '../text/index.ts';
-import { gist } from './gist.ts';
+import { t } from '../i18n/index.ts';
+import { gist } from './preview.ts';
 
 const known = new Map<number, Signal<readonly PinItem[]>>();
 
@@ -75,7 +75,7 @@ export function setPinned(conversation: number, message: Message, on: boolean) {
 }
 
 async function showAll(conversation: number) {
-  const { Pins } = await import('./pinlist.tsx');
+  const { Pins } = await import('./pin-list.tsx');
   openSheet(() => <Pins conversation={conversation} />);
 }
 

@@ -1,18 +1,18 @@
 // A poll in its message. The result has its place before it is there.
 
 import { useEffect } from 'preact/hooks';
-import { open as online } from '../api/link.ts';
+import { open as online } from '../api/socket.ts';
 import type { Content, PollItem } from '../api/types.gen.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
-import { Icon } from '../look/icons.tsx';
-import { ahead, moment, number, t } from '../text/index.ts';
+import { Icon } from '../ui/icons.tsx';
+import { ahead, moment, number, t } from '../i18n/index.ts';
 import { isAdmin } from './actions.tsx';
-import { pollOf } from './gist.ts';
+import { pollOf } from './preview.ts';
 import { askPolls, chosen, isOver, optionsIn, pollNow, vote } from './polls.ts';
-import { openWho } from './who.ts';
-import { Words } from './words.tsx';
+import { openWho } from './open-participants.ts';
+import { Words } from './message-text.tsx';
 
 export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message }) {
   const conversation = d.conversation_id!;

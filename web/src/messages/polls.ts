@@ -1,13 +1,13 @@
 // What people vote for. A message has the question and the options; how it stands is asked for.
 
 import type { PollItem } from '../api/types.gen.ts';
-import { call } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
-import { each } from '../store/each.ts';
+import { call } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
+import { each } from '../store/per-conversation.ts';
 import type { Message } from '../store/log.ts';
 import { pending, post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-import { pollOf } from './gist.ts';
+import { pollOf } from './preview.ts';
 
 /** null: the message looks like a poll and is none. */
 const polls = each<ReadonlyMap<number, PollItem | null>>(new Map());

@@ -3,11 +3,11 @@
 
 import { signal, type Signal } from '@preact/signals';
 import type { MessageReactions, ReactionCount } from '../api/types.gen.ts';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import { hear } from '../store/sync.ts';
 import { pending, post } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { list, number, t } from '../text/index.ts';
+import { list, number, t } from '../i18n/index.ts';
 
 const known = new Map<number, Signal<ReadonlyMap<number, MessageReactions>>>();
 

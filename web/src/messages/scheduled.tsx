@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import type { ScheduledItem } from '../api/types.gen.ts';
 import { discard, pending, post } from '../store/outbox.ts';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { openMenu, type Place } from '../look/menu.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { ahead, t } from '../text/all.ts';
-import { gist } from './gist.ts';
-import { askScheduled, scheduledIn } from './later.ts';
-import { trimmed, typed, type Written } from './marks.ts';
-import { moments } from './moments.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { openMenu, type Place } from '../ui/menu.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { ahead, t } from '../i18n/all.ts';
+import { gist } from './preview.ts';
+import { askScheduled, scheduledIn } from './schedule.ts';
+import { trimmed, typed, type Written } from './entities.ts';
+import { moments } from './time-presets.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <Scheduled conversation={conversation} />);
 

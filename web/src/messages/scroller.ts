@@ -1,6 +1,6 @@
 // The box in which messages scroll. Whatever is added or removed, what the person looks at stays where it is.
 
-import type { Sight } from './reader.ts';
+import type { Sight } from './read-state.ts';
 
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;

@@ -1,7 +1,7 @@
 // A View is where the person is in a log. It moves the window as they scroll, leads them to messages, and says what they have read.
 
 import { signal, type Signal } from '@preact/signals';
-import { open, type Refused } from '../api/link.ts';
+import { open, type Refused } from '../api/socket.ts';
 import {
   after as logAfter,
   beginsAfter,
@@ -16,13 +16,13 @@ import {
 import { refusal } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
 import { catchingUp, type Old } from '../store/sync.ts';
-import { covered } from '../look/sheet.tsx';
-import { t } from '../text/index.ts';
+import { covered } from '../ui/sheet.tsx';
+import { t } from '../i18n/index.ts';
 import { around, grow, hearChanges, meet } from './paging.ts';
-import { after, firstUnread, type Reader } from './reader.ts';
-import { looking, seen } from './reading.ts';
+import { after, firstUnread, type Reader } from './read-state.ts';
+import { looking, seen } from './read-marker.ts';
 import { Scroller } from './scroller.ts';
-import type { Fresh } from './turns.tsx';
+import type { Fresh } from './message-groups.tsx';
 import { between, inside, lastOf, mostFor, screens, slid, step, type Window } from './window.ts';
 
 /** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first picture. */

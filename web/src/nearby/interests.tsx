@@ -1,15 +1,15 @@
 // The person's interests, and whether people nearby are matched by them.
 
 import { useSignal } from '@preact/signals';
-import { call, type Refused } from '../api/link.ts';
+import { call, type Refused } from '../api/socket.ts';
 import type { GetInterestsResponse } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Switch } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { mine } from '../store/mine.ts';
-import { t } from '../text/all.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Switch } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { mine } from '../store/resource.ts';
+import { t } from '../i18n/all.ts';
 import { tagsIn } from './tags.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** consent has the version for which the words below were written. */
 const consent = { purpose: 'interests', version: 1 };

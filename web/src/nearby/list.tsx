@@ -2,20 +2,20 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call, open, type Refused } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { NearbyPerson } from '../api/types.gen.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Mark } from '../look/mark.tsx';
-import { Wait } from '../look/wait.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { Wait } from '../ui/skeleton.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { hear, profiles } from '../store/sync.ts';
 import { onDevice } from '../store/time.ts';
-import { find, type Found } from './found.ts';
-import { nearby } from './own.ts';
-import { say } from './words.ts';
+import { find, type Found } from './results.ts';
+import { nearby } from './state.ts';
+import { say } from './strings.ts';
 
 /** So often the list is asked for while it is seen, in ms. */
 const refreshEvery = 60_000;

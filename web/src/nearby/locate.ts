@@ -2,9 +2,9 @@
 // storage and nowhere else.
 
 import { signal } from '@preact/signals';
-import { open, Refused } from '../api/link.ts';
-import { places } from '../store/keep.ts';
-import { fixes, nearby, recall, written, type Memory } from './own.ts';
+import { open, Refused } from '../api/socket.ts';
+import { places } from '../store/persist.ts';
+import { fixes, nearby, recall, written, type Memory } from './state.ts';
 import type { Fix } from './stays.ts';
 
 function remember(more: Memory) {

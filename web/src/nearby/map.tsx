@@ -3,13 +3,13 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { distance, round, Ruler, useSize } from '../look/ground.tsx';
-import { Icon } from '../look/icons.tsx';
-import { t } from '../text/all.ts';
+import { distance, round, Ruler, useSize } from '../ui/map.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { t } from '../i18n/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
 import { howMany, SpotFace, toSpot, type Around } from './places.tsx';
 import { keyOf, km, pins, type Box, type Point, type Spot } from './spots.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
 const hexagon = (x: number, y: number): Outline =>

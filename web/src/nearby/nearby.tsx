@@ -2,24 +2,24 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import type { NearbyStateResponse } from '../api/types.gen.ts';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { openMenu } from '../look/menu.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { openMenu } from '../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../route.ts';
 import { onDevice, serverNow } from '../store/time.ts';
-import { ahead, language, lasting, t } from '../text/all.ts';
+import { ahead, language, lasting, t } from '../i18n/all.ts';
 import { Interests } from './interests.tsx';
 import { List } from './list.tsx';
 import { hide, trouble } from './locate.ts';
 import { AreaMap } from './map.tsx';
-import { Met } from './met.tsx';
+import { Met } from './encounters.tsx';
 import './nearby.css';
-import { hiding, nearby } from './own.ts';
+import { hiding, nearby } from './state.ts';
 import { PlaceList, Places, useAround } from './places.tsx';
 import { Private } from './private/private.tsx';
-import { busy, show, showAgain, showFor, troubleInWords } from './show.tsx';
-import { say } from './words.ts';
+import { busy, show, showAgain, showFor, troubleInWords } from './visibility.tsx';
+import { say } from './strings.ts';
 
 /** For so many minutes one can show oneself, as far as the server allows it. */
 const times = [30, 60, 180, 480, 1440];

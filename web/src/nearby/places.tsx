@@ -2,18 +2,18 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, open, Refused } from '../api/link.ts';
+import { call, open, Refused } from '../api/socket.ts';
 import type { DiscoverResponse } from '../api/types.gen.ts';
-import { Face } from '../look/face.tsx';
-import { distance } from '../look/ground.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Wait } from '../look/wait.tsx';
+import { Face } from '../ui/avatar.tsx';
+import { distance } from '../ui/map.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Wait } from '../ui/skeleton.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { refusal } from '../store/outbox.ts';
-import { ahead, t } from '../text/all.ts';
+import { ahead, t } from '../i18n/all.ts';
 import { complain, position, trouble } from './locate.ts';
 import { gather, joined, keyOf, km, listed, type Point, type Spot, type Spots } from './spots.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** here is where the browser was when the person last asked for places near them, or the town that they have chosen. It is stored nowhere. */
 const here = signal<Around['here']>(undefined);
@@ -94,7 +94,7 @@ export function Places({ around, shown }: { around: Around; shown: boolean }) {
     locating.value = false;
   };
   const choose = () =>
-    import('../towns/where.tsx').then(
+    import('../towns/picker.tsx').then(
       (m) =>
         m.choosePlace((town) => {
           [here.value, pages.value, trouble.value] = [town, 1, undefined];

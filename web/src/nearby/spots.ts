@@ -1,7 +1,7 @@
 // Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
 
 import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
-import { metres, offset, type Point } from '../look/earth.ts';
+import { metres, offset, type Point } from '../ui/geo.ts';
 
 export type { Point };
 

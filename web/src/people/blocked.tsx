@@ -1,16 +1,16 @@
 // Whom the person has blocked. The others are not told.
 
 import type { BlockedPerson } from '../api/types.gen.ts';
-import { picking } from '../groups/pick.tsx';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { move } from '../look/arrows.ts';
-import { openSheet, Sheet } from '../look/sheet.tsx';
-import { everyPage, mine, type Deed } from '../store/mine.ts';
+import { picking } from '../groups/people-picker.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { move } from '../ui/keyboard.ts';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
+import { everyPage, mine, type Deed } from '../store/resource.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief } from '../text/all.ts';
-import { t } from '../text/all.ts';
-import { say } from './words.ts';
+import { brief } from '../i18n/all.ts';
+import { t } from '../i18n/all.ts';
+import { say } from './strings.ts';
 
 /** after is who is blocked when the person has done something, the latest first. */
 export function after(blocked: readonly BlockedPerson[], { method, request }: Deed): readonly BlockedPerson[] {

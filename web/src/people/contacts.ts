@@ -2,7 +2,7 @@
 
 import { computed } from '@preact/signals';
 import type { SavedContact } from '../api/types.gen.ts';
-import { everyPage, mine, type Deed } from '../store/mine.ts';
+import { everyPage, mine, type Deed } from '../store/resource.ts';
 import { learn, person } from '../store/state.ts';
 
 /** after is who is saved when the person has done something. */

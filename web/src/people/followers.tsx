@@ -1,21 +1,21 @@
 // Who follows somebody, and whom they follow. On their own page, people decide who may.
 
 import { useSignal } from '@preact/signals';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import { inCommon } from '../groups/acquaintances.ts';
-import { usePages } from '../groups/paged.ts';
-import { move } from '../look/arrows.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Name, Rows } from '../look/rows.tsx';
-import { openSheet, Sheet } from '../look/sheet.tsx';
+import { usePages } from '../groups/pagination.ts';
+import { move } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Name, Rows } from '../ui/rows.tsx';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { post } from '../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
-import { number, t } from '../text/all.ts';
-import { noteYes } from './askers.ts';
+import { number, t } from '../i18n/all.ts';
+import { noteYes } from './requesters.ts';
 import { openOwn, wanting } from './follows.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 type Which = 'Followers' | 'Followed';
 

@@ -1,10 +1,10 @@
 // Whom the person follows, and who wants to follow them.
 
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { PendingFollower } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { everyPage, mine } from '../store/mine.ts';
+import { everyPage, mine } from '../store/resource.ts';
 import { dialogs } from '../store/state.ts';
 
 /** pageOf is somebody's page, if the person follows them. */

@@ -2,9 +2,9 @@
 
 import { computed } from '@preact/signals';
 import type { Friend, FriendRulesResponse, FriendRulesRule } from '../api/types.gen.ts';
-import { everyPage, mine, type Deed } from '../store/mine.ts';
+import { everyPage, mine, type Deed } from '../store/resource.ts';
 import { learn, me } from '../store/state.ts';
-import { pending } from './pending.ts';
+import { pending } from './pending-friends.ts';
 
 /** after is who the friends are when the person has done something. */
 function after(there: readonly Friend[], { method, request }: Deed): readonly Friend[] {

@@ -2,17 +2,17 @@
 
 import { useState } from 'preact/hooks';
 import type { PendingFriend } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { confirm, openSheet } from '../look/sheet.tsx';
-import { touched } from '../lure.ts';
+import { Icon } from '../ui/icons.tsx';
+import { confirm, openSheet } from '../ui/sheet.tsx';
+import { touched } from '../ui/clickjacking.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { accept, decline, remove, way, withdraw } from './friends.ts';
-import { pending } from './pending.ts';
+import { pending } from './pending-friends.ts';
 import { Tags } from './tags.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
-const openAsking = async (id: string) => openSheet((await import('./asking.tsx')).asking(id));
+const openAsking = async (id: string) => openSheet((await import('./friend-request.tsx')).asking(id));
 
 export function Friendship({ id }: { id: string }) {
   const name = nameOf(person(id));

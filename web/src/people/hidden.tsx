@@ -1,13 +1,13 @@
 // The chats that are in no other list.
 
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace } from '../look/face.tsx';
-import { closeSheet, Sheet } from '../look/sheet.tsx';
+import { ChatFace } from '../ui/avatar.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { listed } from '../store/dialog.ts';
 import { dialogs } from '../store/state.ts';
-import { number, t } from '../text/all.ts';
-import { say } from './words.ts';
+import { number, t } from '../i18n/all.ts';
+import { say } from './strings.ts';
 
 export function HiddenChats() {
   const hidden = listed(dialogs.value.values(), 'hidden');

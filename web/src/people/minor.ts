@@ -1,7 +1,7 @@
 // How old the person is. It has no words, so any screen can ask.
 
 import type { GetAgeResponse } from '../api/types.gen.ts';
-import { mine } from '../store/mine.ts';
+import { mine } from '../store/resource.ts';
 
 /** age is what the server knows of the person's own. */
 export const age = mine<GetAgeResponse>({

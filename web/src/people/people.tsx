@@ -3,32 +3,32 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import { directWith, openDirect } from '../dialogs/direct.ts';
 import { acquaintances, inCommon, meetPeople } from '../groups/acquaintances.ts';
-import { InCommon } from '../groups/common.tsx';
-import { picking } from '../groups/pick.tsx';
-import { oneStop, toList } from '../look/arrows.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Mark } from '../look/mark.tsx';
-import { Requests } from '../look/requests.tsx';
-import { Rows } from '../look/rows.tsx';
-import { closeSheet, openSheet } from '../look/sheet.tsx';
+import { InCommon } from '../groups/common-groups.tsx';
+import { picking } from '../groups/people-picker.tsx';
+import { oneStop, toList } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { Requests } from '../ui/requests.tsx';
+import { Rows } from '../ui/rows.tsx';
+import { closeSheet, openSheet } from '../ui/sheet.tsx';
 import { Portrait } from '../profiles/person.tsx';
 import { useFollowed, whetherThere } from '../profiles/presence.ts';
 import { go, route, toPerson, toSettings } from '../route.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
-import { language, number, t } from '../text/all.ts';
-import { hasAll, wordsOf } from '../text/search.ts';
+import { language, number, t } from '../i18n/all.ts';
+import { hasAll, wordsOf } from '../i18n/search.ts';
 import { contacts, newcomers } from './contacts.ts';
 import { Wanting } from './followers.tsx';
 import { wanting } from './follows.ts';
 import { allTags, friendOf, friends } from './friends.ts';
-import { asking } from './pending.ts';
+import { asking } from './pending-friends.ts';
 import { TagChips } from './tags.tsx';
-import { Ways } from './ways.tsx';
-import { say } from './words.ts';
+import { Ways } from './actions.tsx';
+import { say } from './strings.ts';
 
 const kinds = {
   all: () => true,
@@ -74,7 +74,7 @@ const find = () =>
     }),
   );
 
-const openAddressBook = async () => openSheet((await import('./addressbook.tsx')).AddressBook);
+const openAddressBook = async () => openSheet((await import('./address-book.tsx')).AddressBook);
 
 function List({ who }: { who: string }) {
   const kind = useSignal<Kind>('all');

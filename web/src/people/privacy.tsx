@@ -1,29 +1,29 @@
 // What others learn about the person, and who reaches them: one row for each rule.
 
-import { assistants } from '../assistant/offered.ts';
+import { assistants } from '../assistant/catalog.ts';
 import { session } from '../api/session.ts';
-import { Icon } from '../look/icons.tsx';
-import { Name, Rows, Switch } from '../look/rows.tsx';
-import { openSheet } from '../look/sheet.tsx';
-import { own } from '../live/own.ts';
-import { offered } from '../nearby/own.ts';
-import { number } from '../text/all.ts';
-import { language } from '../text/index.ts';
-import { purposes } from '../translate/own.ts';
-import { isMinor } from './age.tsx';
-import { Befriending } from './befriending.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Name, Rows, Switch } from '../ui/rows.tsx';
+import { openSheet } from '../ui/sheet.tsx';
+import { own } from '../location/state.ts';
+import { offered } from '../nearby/state.ts';
+import { number } from '../i18n/all.ts';
+import { language } from '../i18n/index.ts';
+import { purposes } from '../translate/state.ts';
+import { isMinor } from './report-age.tsx';
+import { Befriending } from './friend-policy.tsx';
 import { blocked, Blocked } from './blocked.tsx';
 import { way, wayOf } from './friends.ts';
 import { HiddenChats } from './hidden.tsx';
 import { ruling } from './rule.tsx';
 import { reaching, ruleFor, seeing, sharing, type Chosen, type Ruled } from './rules.ts';
-import { guardian, Guardian, useWards, Wards } from '../rights/ward.tsx';
-import { say as ofRights } from '../rights/words.ts';
+import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
+import { say as ofRights } from '../legal/strings.ts';
 import { FrequentSetting } from '../search/frequent.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
-export { Looks } from './looks.tsx';
+export { Looks } from './profile-preview.tsx';
 export { ruling };
 
 export function Privacy() {

@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { SetPrivacyExceptionRequestRule, PrivacyException } from '../api/types.gen.ts';
-import { picking } from '../groups/pick.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Radio } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
+import { picking } from '../groups/people-picker.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Radio } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { isUnder16 } from './age.tsx';
+import { t } from '../i18n/all.ts';
+import { isUnder16 } from './report-age.tsx';
 import { audiences, choose, ruleFor, rules, type Ruled } from './rules.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** So many exceptions are listed. Who has more has chosen the wrong audience. */
 const listed = 200;

@@ -1,7 +1,7 @@
 // By which rules others see and reach the person.
 
 import type { PrivacyAction, Audience, PrivacySetting } from '../api/types.gen.ts';
-import { mine, type Deed } from '../store/mine.ts';
+import { mine, type Deed } from '../store/resource.ts';
 
 /** Each audience contains those after it. */
 export const audiences = ['EVERYBODY', 'ACQUAINTED', 'CONTACTS', 'FRIENDS', 'NOBODY'] as const;

@@ -1,12 +1,12 @@
 // A star and tags sort the person's friends. Only they see them.
 
 import { useSignal } from '@preact/signals';
-import { Icon } from '../look/icons.tsx';
-import { Name, Switch } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { t } from '../text/all.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Name, Switch } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { t } from '../i18n/all.ts';
 import { allTags, friendOf, tag } from './friends.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const [maxTags, maxTagChars] = [10, 32]; // As on the server.
 

@@ -2,11 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import type { Accessory, ListAccessoriesResponse } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { Name, Rows } from '../look/rows.tsx';
-import { closeSheet, openSheet, Sheet } from '../look/sheet.tsx';
-import { mine, type Deed } from '../store/mine.ts';
-import { date, moment, t } from '../text/all.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Name, Rows } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { mine, type Deed } from '../store/resource.ts';
+import { date, moment, t } from '../i18n/all.ts';
 
 function after(there: ListAccessoriesResponse, { method, request }: Deed): ListAccessoriesResponse {
   if (method === 'Accessories.Unpair')

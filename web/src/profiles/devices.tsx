@@ -2,14 +2,14 @@
 
 import { signal } from '@preact/signals';
 import type { DeviceItem } from '../api/types.gen.ts';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import { session } from '../api/session.ts';
-import { Icon } from '../look/icons.tsx';
-import { Rows } from '../look/rows.tsx';
-import { confirm } from '../look/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Rows } from '../ui/rows.tsx';
+import { confirm } from '../ui/sheet.tsx';
 import { post } from '../store/outbox.ts';
 import { hear } from '../store/sync.ts';
-import { clock, moment, t } from '../text/all.ts';
+import { clock, moment, t } from '../i18n/all.ts';
 import { Accessories } from './accessories.tsx';
 import { signOut } from './storage.tsx';
 

@@ -1,7 +1,7 @@
 // How Kith looks on this device: light or dark, and in which language.
 
-import { Radio, Rows } from '../look/rows.tsx';
-import { language, languages, speak, t, type Language as Tongue } from '../text/all.ts';
+import { Radio, Rows } from '../ui/rows.tsx';
+import { language, languages, speak, t, type Language as Tongue } from '../i18n/all.ts';
 import { setTheme, theme, type Theme } from './appearance.ts';
 
 export const Appearance = () => (

@@ -1,6 +1,6 @@
 // What people say about their gender: one of a few words that every language has, or their own.
 
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 
 const known = () => Object.entries(t.genders);
 

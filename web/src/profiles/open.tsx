@@ -1,9 +1,9 @@
 // Opens what the profiles show above the page. Each is loaded when it is first opened.
 
 import type { ComponentType } from 'preact';
-import { openSheet } from '../look/sheet.tsx';
+import { openSheet } from '../ui/sheet.tsx';
 import { refusal } from '../store/outbox.ts';
-import { t } from '../text/index.ts';
+import { t } from '../i18n/index.ts';
 
 const show = (load: Promise<ComponentType>) =>
   load.then(openSheet, () => {

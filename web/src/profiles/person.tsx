@@ -1,18 +1,18 @@
 // Who somebody is: what they say about themselves, whether they are there, and what one can do.
 
 import type { ComponentChildren } from 'preact';
-import { open } from '../api/link.ts';
+import { open } from '../api/socket.ts';
 import { directWith, openDirect } from '../dialogs/direct.ts';
-import { Face, PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Mark, type Marked } from '../look/mark.tsx';
-import { closeSheet, Sheet } from '../look/sheet.tsx';
+import { Face, PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Mark, type Marked } from '../ui/badge.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { Follows } from '../people/followers.tsx';
-import { Ways } from '../people/ways.tsx';
-import { say } from '../people/words.ts';
+import { Ways } from '../people/actions.tsx';
+import { say } from '../people/strings.ts';
 import { go, route, toSettings } from '../route.ts';
 import { me, nameOf, ownName, person, type Person as Known } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { genderOf } from './gender.ts';
 import { useFollowed, whetherThere } from './presence.ts';
 

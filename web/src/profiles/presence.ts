@@ -2,11 +2,11 @@
 
 import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { look, open } from '../api/link.ts';
+import { look, open } from '../api/socket.ts';
 import type { PersonPresence } from '../api/types.gen.ts';
 import { chats, person, see, unsee } from '../store/state.ts';
 import { hear, profiles } from '../store/sync.ts';
-import { brief, t } from '../text/index.ts';
+import { brief, t } from '../i18n/index.ts';
 
 /** So many of the latest directs show who is there. */
 const latest = 30;

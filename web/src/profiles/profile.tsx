@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open, type Refused } from '../api/link.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Rows } from '../look/rows.tsx';
-import { openSheet } from '../look/sheet.tsx';
+import { open, type Refused } from '../api/socket.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Rows } from '../ui/rows.tsx';
+import { openSheet } from '../ui/sheet.tsx';
 import { OwnPage } from '../people/followers.tsx';
 import { outbox, post, refusal } from '../store/outbox.ts';
 import { learn, me, person } from '../store/state.ts';
 import { profiles } from '../store/sync.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { asSaid, genderOf, suggested } from './gender.ts';
-import { Pictures } from './pictures.tsx';
+import { Pictures } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';
 import { Username } from './username.tsx';
 

@@ -2,14 +2,14 @@
 
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { assistants, offered } from '../assistant/offered.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { move } from '../look/arrows.ts';
+import { assistants, offered } from '../assistant/catalog.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { move } from '../ui/keyboard.ts';
 import { route, toSettings } from '../route.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { bytes, language, languages, number, t } from '../text/all.ts';
+import { bytes, language, languages, number, t } from '../i18n/all.ts';
 import { theme } from './appearance.ts';
 import { askDevices, devices, Devices } from './devices.tsx';
 import { Appearance, Language } from './display.tsx';
@@ -27,14 +27,14 @@ interface Page {
 
 const privacy = () => import('../people/privacy.tsx');
 const Privacy = () => <Lazy load={privacy} what="Privacy" />;
-const terms = () => import('../rights/terms.tsx');
+const terms = () => import('../legal/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
 const Looks = () => <Lazy load={privacy} what="Looks" />;
 const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const Sample = () => <Lazy load={notifications} what="Sample" quiet />;
-const Assistants = () => <Lazy load={() => import('../assistant/record.tsx')} what="AssistantSettings" />;
+const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
 /** The profile is above the list. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {

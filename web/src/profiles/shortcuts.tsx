@@ -1,7 +1,7 @@
 // The keys that do something.
 
-import { Sheet } from '../look/sheet.tsx';
-import { t } from '../text/all.ts';
+import { Sheet } from '../ui/sheet.tsx';
+import { t } from '../i18n/all.ts';
 
 const mac = /Mac|iPhone|iPad/.test(navigator.userAgent);
 

@@ -1,17 +1,17 @@
 // What is kept on this device, and how it gets rid of it.
 
 import { signal } from '@preact/signals';
-import { leave } from '../api/door.ts';
-import { hangUp, open } from '../api/link.ts';
+import { leave } from '../api/http.ts';
+import { hangUp, open } from '../api/socket.ts';
 import { forget, session, signOuts } from '../api/session.ts';
-import { Lazy } from '../look/lazy.tsx';
-import { Rows } from '../look/rows.tsx';
-import { confirm } from '../look/sheet.tsx';
-import { recall } from '../nearby/own.ts';
-import { endPush } from '../push/own.ts';
-import { erase, eraseCopies, places } from '../store/keep.ts';
+import { Lazy } from '../ui/lazy.tsx';
+import { Rows } from '../ui/rows.tsx';
+import { confirm } from '../ui/sheet.tsx';
+import { recall } from '../nearby/state.ts';
+import { endPush } from '../push/entry.ts';
+import { erase, eraseCopies, places } from '../store/persist.ts';
 import { outbox } from '../store/outbox.ts';
-import { bytes, t } from '../text/all.ts';
+import { bytes, t } from '../i18n/all.ts';
 
 /** kept is how many bytes there are; 0: the browser does not say. */
 export const kept = signal(0);
@@ -71,6 +71,6 @@ export const Kept = () => (
         </button>
       </li>
     </Rows>
-    <Lazy load={() => import('../files/own.tsx')} what="OwnFiles" />
+    <Lazy load={() => import('../files/usage.tsx')} what="OwnFiles" />
   </>
 );

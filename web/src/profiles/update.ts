@@ -1,6 +1,6 @@
 // Optimistic updates of the user's own profile.
 
-import type { Refused, Request } from '../api/link.ts';
+import type { Refused, Request } from '../api/socket.ts';
 import { post } from '../store/outbox.ts';
 import { learn, me, person } from '../store/state.ts';
 

@@ -2,15 +2,15 @@
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { renews } from '../api/door.ts';
-import { call, type Refused } from '../api/link.ts';
-import { Icon } from '../look/icons.tsx';
-import { closeSheet, confirm } from '../look/sheet.tsx';
+import { renews } from '../api/http.ts';
+import { call, type Refused } from '../api/socket.ts';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, confirm } from '../ui/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
 import { learn, me, person } from '../store/state.ts';
 import { profiles } from '../store/sync.ts';
-import { t } from '../text/all.ts';
-import { latest, standing, type Standing } from './standing.ts';
+import { t } from '../i18n/all.ts';
+import { latest, standing, type Standing } from './availability.ts';
 
 /** Nobody is asked about a name for so long after a key. */
 const pause = 250;
@@ -24,7 +24,7 @@ const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: st
     again();
     if (no.code !== 'denied' || !renews()) return;
     refusal.value = '';
-    (await import('../accounts/changes.ts')).confirmed(() => {
+    (await import('../accounts/credentials.ts')).confirmed(() => {
       closeSheet();
       void post(method, { username });
     });

@@ -1,17 +1,17 @@
 // This browser's subscription to its maker's push service, and the notifications that it shows. worker.ts gets the pushes.
 
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { call, open, Refused } from '../api/link.ts';
+import { call, open, Refused } from '../api/socket.ts';
 import { random } from '../api/session.ts';
 import type { GetPushResponse, PushSettings } from '../api/types.gen.ts';
 import { route } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
-import { mine } from '../store/mine.ts';
+import { mine } from '../store/resource.ts';
 import { archived, chats, dialog, dialogs, tribes } from '../store/state.ts';
 import { hear } from '../store/sync.ts';
-import { language } from '../text/index.ts';
-import { want, wanted } from './own.ts';
-import type { Pushed, Turn } from './pushed.ts';
+import { language } from '../i18n/index.ts';
+import { want, wanted } from './entry.ts';
+import type { Pushed, Turn } from './types.ts';
 
 /** purpose names the consent. */
 export const purpose = 'push';

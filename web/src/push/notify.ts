@@ -1,6 +1,6 @@
 // The part of the worker that shows pushes. It runs without any page, and has no token: it never asks the server.
 
-import type { Pushed, Turn } from './pushed.ts';
+import type { Pushed, Turn } from './types.ts';
 
 export function notify(worker: ServiceWorkerGlobalScope) {
   worker.addEventListener('push', (event) =>

@@ -1,13 +1,13 @@
 // Settings of notifications: whether this browser shows them, and what all the person's devices are told of.
 
 import { batch, useSignal } from '@preact/signals';
-import { open, Refused } from '../api/link.ts';
+import { open, Refused } from '../api/socket.ts';
 import type { ConversationType, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
-import { Icon, Logo } from '../look/icons.tsx';
-import { Choice, Radio, Rows, Switch } from '../look/rows.tsx';
-import { consents } from '../rights/consents.tsx';
+import { Icon, Logo } from '../ui/icons.tsx';
+import { Choice, Radio, Rows, Switch } from '../ui/rows.tsx';
+import { consents } from '../legal/consents.tsx';
 import { post } from '../store/outbox.ts';
-import { clock, t } from '../text/all.ts';
+import { clock, t } from '../i18n/all.ts';
 import {
   permission,
   permitted,
@@ -20,8 +20,8 @@ import {
   timeZone,
   unsubscribe,
 } from './device.ts';
-import { want, wanted } from './own.ts';
-import { say } from './words.ts';
+import { want, wanted } from './entry.ts';
+import { say } from './strings.ts';
 
 export function Notifications() {
   const settings = push.value && (push.value.settings ?? {});

@@ -1,16 +1,16 @@
 // A new room, and the way back to those that the person runs: they are in no list of chats.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/link.ts';
+import { call, open, type Refused } from '../api/socket.ts';
 import type { GetRoomResponse } from '../api/types.gen.ts';
-import { usePages } from '../groups/paged.ts';
-import { Face } from '../look/face.tsx';
-import { closeSheet, Sheet } from '../look/sheet.tsx';
+import { usePages } from '../groups/pagination.ts';
+import { Face } from '../ui/avatar.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { go, toChat } from '../route.ts';
 import { post } from '../store/outbox.ts';
-import { number, t } from '../text/all.ts';
+import { number, t } from '../i18n/all.ts';
 import './rooms.css';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export function NewRoom() {
   const name = useSignal('');

@@ -2,21 +2,21 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { RoomStatus } from '../api/types.gen.ts';
 import { Copy, linkTo } from '../groups/link.tsx';
-import { PersonFace } from '../look/face.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { openMenu } from '../look/menu.tsx';
-import { Switch } from '../look/rows.tsx';
-import { confirm, Sheet } from '../look/sheet.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { openMenu } from '../ui/menu.tsx';
+import { Switch } from '../ui/rows.tsx';
+import { confirm, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { go } from '../route.ts';
 import { post } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { lasting, number, t } from '../text/all.ts';
-import { runs, type Visit } from './inside.ts';
-import { say } from './words.ts';
+import { lasting, number, t } from '../i18n/all.ts';
+import { runs, type Visit } from './session.ts';
+import { say } from './strings.ts';
 
 /** The times of a mute, in seconds. */
 const mutes = [600, 24 * 3600];

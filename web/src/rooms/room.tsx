@@ -2,20 +2,20 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { call, type Refused } from '../api/link.ts';
-import { Face, hue, PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { closeSheet, openSheet } from '../look/sheet.tsx';
-import { Words } from '../messages/words.tsx';
-import { touched } from '../lure.ts';
+import { call, type Refused } from '../api/socket.ts';
+import { Face, hue, PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, openSheet } from '../ui/sheet.tsx';
+import { Words } from '../messages/message-text.tsx';
+import { touched } from '../ui/clickjacking.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { onDevice, serverNow } from '../store/time.ts';
-import { clock, moment, number, sameDay, t } from '../text/all.ts';
-import { enter, runs, visitOf, type Line, type Visit } from './inside.ts';
+import { clock, moment, number, sameDay, t } from '../i18n/all.ts';
+import { enter, runs, visitOf, type Line, type Visit } from './session.ts';
 import { personMenu, Settings, Who } from './people.tsx';
 import './rooms.css';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** Room asks first if only a link has led there. To enter at once would tell another site who its visitor is. */
 export function Room({ conversation }: { conversation: number }) {

@@ -3,15 +3,15 @@
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
 import { acquaintances, meetPeople } from '../groups/acquaintances.ts';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { archived, chats, dialog, me, nameOf, person, tribes } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { Frequent } from './frequent.tsx';
-import { asking, filters, type Filters } from './own.ts';
+import { asking, filters, type Filters } from './state.ts';
 import { periods } from './periods.ts';
 import { results } from './results.ts';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** So many of the latest chats can be chosen. Any other is searched from its own header. */
 const latest = 200;

@@ -2,17 +2,17 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { FrequentResponse } from '../api/types.gen.ts';
-import { oneStop } from '../look/arrows.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Rows, Switch } from '../look/rows.tsx';
+import { oneStop } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Rows, Switch } from '../ui/rows.tsx';
 import { toChat } from '../route.ts';
 import { post } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { say } from './words.ts';
+import { t } from '../i18n/all.ts';
+import { say } from './strings.ts';
 
 /** So many fit into one row. */
 const most = 5;

@@ -8,10 +8,10 @@ const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
   const found: FoundMessage[] = [{ conversation_id: 1, seq: 1, thread_id: 2, comment: comments[at] }];
   return method === 'Search.Names' ? {} : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
 });
-vi.doMock('../api/link.ts', () => ({ open: signal(true), call }));
+vi.doMock('../api/socket.ts', () => ({ open: signal(true), call }));
 vi.doMock('../store/sync.ts', () => ({ hear: () => () => {} }));
 vi.doMock('../route.ts', () => ({}));
-const { typed } = await import('./own.ts');
+const { typed } = await import('./state.ts');
 const { more, recheck, results } = await import('./results.ts');
 const shown = () => results.value?.hits.map((hit) => hit.comment);
 

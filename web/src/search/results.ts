@@ -1,15 +1,15 @@
 // Asks the server for what the person is looking for. Results are only in the memory of the page.
 
 import { computed, effect, signal } from '@preact/signals';
-import { call, open, type Refused } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call, open, type Refused } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
 import { dialog, meet } from '../store/state.ts';
 import { hear, type Heard } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { pause } from '../text/search.ts';
+import { pause } from '../i18n/search.ts';
 import { alters, removes } from './hits.ts';
-import { filtered, filters, typed } from './own.ts';
+import { filtered, filters, typed } from './state.ts';
 import { boundsOf } from './periods.ts';
 
 export interface Results extends Omit<SearchMessagesResponse, 'found'> {

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 const open = signal(false);
 let lossy = true;
 const happened: string[] = [];
-vi.doMock('../api/link.ts', () => ({
+vi.doMock('../api/socket.ts', () => ({
   open,
   Refused: Error,
   async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
@@ -20,7 +20,7 @@ vi.doMock('../api/link.ts', () => ({
 }));
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
-vi.doMock('./keep.ts', () => ({ save, load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
+vi.doMock('./persist.ts', () => ({ save, load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
 const { again, flush, outbox, post, refuse } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */

@@ -3,11 +3,11 @@
 // after a lost connection, after a closed page, from two tabs.
 
 import { batch, signal } from '@preact/signals';
-import { call, open, Refused, type Method, type Reply, type Request } from '../api/link.ts';
+import { call, open, Refused, type Method, type Reply, type Request } from '../api/socket.ts';
 import { random } from '../api/session.ts';
-import { t } from '../text/index.ts';
-import { each } from './each.ts';
-import { load, save } from './keep.ts';
+import { t } from '../i18n/index.ts';
+import { each } from './per-conversation.ts';
+import { load, save } from './persist.ts';
 import { serverNow } from './time.ts';
 
 export interface Sending<M extends Method = Method> {
@@ -96,7 +96,7 @@ export function post<M extends Method>(
 /** refusal is the server's sentence about what it has refused last. */
 export const refusal = signal('');
 
-/** warned counts the changes that were given up. They are kept until the person has closed look/warning.tsx, also over visits. */
+/** warned counts the changes that were given up. They are kept until the person has closed outbox-warning.tsx, also over visits. */
 export const warned = signal(0);
 
 function warn(sent: Sending) {

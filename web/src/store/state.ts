@@ -4,8 +4,8 @@
 import { computed, signal, type Signal } from '@preact/signals';
 import type { PersonItem, ContactName } from '../api/types.gen.ts';
 import { listed, isMuted, type Dialog } from './dialog.ts';
-import { follow } from './keep.ts';
-import { t } from '../text/index.ts';
+import { follow } from './persist.ts';
+import { t } from '../i18n/index.ts';
 import { cut, empty, type Log } from './log.ts';
 
 /** me is the user id of the person on this page. */

@@ -1,14 +1,14 @@
 import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
-import type { Listener } from '../api/link.ts';
-import { exhausted, paced } from '../api/pace.ts';
+import type { Listener } from '../api/socket.ts';
+import { exhausted, paced } from '../api/throttle.ts';
 import { fromPage, type Log } from './log.ts';
 import { post } from './outbox.ts';
 import { log } from './state.ts';
 import { soon, start, visit } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
-vi.mock('../api/link.ts', () => ({
+vi.mock('../api/socket.ts', () => ({
   open: signal(true),
   connect(_: string, listener: object) {
     replies.listener = listener;
@@ -16,7 +16,7 @@ vi.mock('../api/link.ts', () => ({
   call: async (method: string) => replies[method] ?? {},
 }));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.random()) }));
-vi.mock('./keep.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
+vi.mock('./persist.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
 
 /** synced are the next pages of a sync. */

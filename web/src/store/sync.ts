@@ -3,8 +3,8 @@
 
 import { batch, signal, type Signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
-import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import {
@@ -23,9 +23,9 @@ import {
   type Log,
   type Message,
 } from './log.ts';
-import { begin, elect, follow, load } from './keep.ts';
+import { begin, elect, follow, load } from './persist.ts';
 import { outbox, restore, warned, type Sending } from './outbox.ts';
-import { contentOf } from './said.ts';
+import { contentOf } from './pending-messages.ts';
 import { allLogs, change, dialogs, everybody, learn, log, me, meet, whenAsked, type Person } from './state.ts';
 
 /** token says up to where this device knows everything. */

@@ -1,7 +1,7 @@
 // Finds towns by their names in the page, so that the server learns nothing of what is typed. web/towns.mjs writes the list.
 
-import type { Point } from '../look/earth.ts';
-import { plain } from '../text/search.ts';
+import type { Point } from '../ui/geo.ts';
+import { plain } from '../i18n/search.ts';
 
 /** A Chosen is a point with the name under which somebody has chosen it. */
 export interface Chosen extends Required<Point> {

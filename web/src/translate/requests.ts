@@ -1,13 +1,13 @@
 // Asks the server for translations and transcripts. They are never stored on the device.
 
 import { signal } from '@preact/signals';
-import { knock } from '../api/door.ts';
-import type { Refused } from '../api/link.ts';
+import { knock } from '../api/http.ts';
+import type { Refused } from '../api/socket.ts';
 import type { TranslateResponse, TranslationCapabilitiesResponse } from '../api/types.gen.ts';
-import { load, save } from '../store/keep.ts';
+import { load, save } from '../store/persist.ts';
 import { hear } from '../store/sync.ts';
-import { language } from '../text/index.ts';
-import { asked } from './own.ts';
+import { language } from '../i18n/index.ts';
+import { asked } from './state.ts';
 
 /** into is the language that the person has chosen; empty: none yet. */
 export const into = signal((await load<string>('into')).get('into') ?? '');

@@ -2,11 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import type { GetTribeResponse } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
-import { discovers } from './offers.ts';
-import { Cover } from './parts.tsx';
-import { say } from './words.ts';
+import { discovers } from './discovery.ts';
+import { Cover } from './common.tsx';
+import { say } from './strings.ts';
 
 export function Front({ tribe }: { tribe: GetTribeResponse }) {
   const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
@@ -41,7 +41,7 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
                 <button
                   class="further"
                   onClick={() =>
-                    void import('./home.ts').then((m) => {
+                    void import('./home-area.ts').then((m) => {
                       middle.value = m.middleOf(home);
                     })
                   }

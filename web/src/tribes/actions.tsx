@@ -3,11 +3,11 @@
 import { useSignal } from '@preact/signals';
 import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
 import { takesCaption } from '../files/content.ts';
-import { openRemind } from '../catchup/own.ts';
-import { openMenu, type Item, type placeOf } from '../look/menu.tsx';
-import { Radio } from '../look/rows.tsx';
-import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
-import { meetupOf } from '../messages/gist.ts';
+import { openRemind } from '../catchup/entry.ts';
+import { openMenu, type Item, type placeOf } from '../ui/menu.tsx';
+import { Radio } from '../ui/rows.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
+import { meetupOf } from '../messages/preview.ts';
 import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollNow } from '../messages/polls.ts';
@@ -15,14 +15,14 @@ import { go, toTribe } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { post, refusal } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../text/all.ts';
+import { t } from '../i18n/all.ts';
 import { same } from './activity.ts';
-import { favourites } from './own.ts';
-import { toList, toPost, type Rights } from './parts.tsx';
+import { favourites } from './state.ts';
+import { toList, toPost, type Rights } from './common.tsx';
 import { authorOf, isAlbum, textOf } from './post.tsx';
 import type { Talk } from './thread.tsx';
 import { translate } from './translation.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export type At = ReturnType<typeof placeOf>;
 
@@ -52,7 +52,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     !meetupOf({ content }) &&
     !isAlbum(content) &&
     Boolean(content?.post ?? content?.text ?? takesCaption(content));
-  const writing = () => import('./write.tsx');
+  const writing = () => import('./editor.tsx');
   const remove = (reason?: string) => {
     if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
     return post('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
@@ -187,7 +187,7 @@ function against(
     Boolean(by) && {
       icon: 'block',
       name: say.blockThem(authorOf({ by })),
-      act: () => void import('../people/ways.tsx').then((m) => m.askBlock(by!)),
+      act: () => void import('../people/actions.tsx').then((m) => m.askBlock(by!)),
     },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
@@ -200,13 +200,13 @@ export function sanctions(conversation: number, user: string | undefined, rights
     rights.includes('RESTRICT') && {
       icon: 'quiet',
       name: alone ? say.restrictMember : say.restrict,
-      act: () => void import('../groups/member.tsx').then((m) => void m.askRestrict(conversation, user)),
+      act: () => void import('../groups/moderation.tsx').then((m) => void m.askRestrict(conversation, user)),
     },
     rights.includes('BAN') && {
       icon: 'out',
       name: alone ? say.banMember : say.ban,
       bad: true,
-      act: () => void import('../groups/member.tsx').then((m) => void m.askBan(conversation, user)),
+      act: () => void import('../groups/moderation.tsx').then((m) => void m.askBan(conversation, user)),
     },
   ];
   return all.filter((item) => item !== false);
@@ -233,7 +233,7 @@ export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq 
         icon: 'forward',
         name: say.sendToChat,
         act: () =>
-          void import('../messages/forwarding.tsx').then(({ ToChats }) =>
+          void import('../messages/forward-sheet.tsx').then(({ ToChats }) =>
             openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />),
           ),
       },

@@ -1,7 +1,7 @@
 // What concerns the person in their tribes. This is part of the first load, for the mark in the rail.
 
 import type { PostNotice } from '../api/types.gen.ts';
-import { mine } from '../store/mine.ts';
+import { mine } from '../store/resource.ts';
 import { dialog } from '../store/state.ts';
 
 interface Somewhere {

@@ -5,10 +5,10 @@ import { itemsOf } from '../files/content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { wholeGist } from '../messages/gist.ts';
+import { Lazy } from '../ui/lazy.tsx';
+import { wholeGist } from '../messages/preview.ts';
 import type { Message } from '../store/log.ts';
-import { spelled } from './spelled.ts';
+import { spelled } from './extract-text.ts';
 
 export function Evidence({
   content,
@@ -65,7 +65,7 @@ export function Evidence({
         </div>
       )}
       {content.shared_post && (
-        <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />
+        <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />
       )}
       {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && (
         <p class="soft">{wholeGist({ content })}</p>

@@ -2,7 +2,7 @@
 
 import type { Signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { typed, type Written } from '../messages/marks.ts';
+import { typed, type Written } from '../messages/entities.ts';
 import { useMentions } from '../messages/mentions.tsx';
 import { dialog } from '../store/state.ts';
 

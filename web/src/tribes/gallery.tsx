@@ -2,7 +2,7 @@
 
 import { itemsOf } from '../files/content.ts';
 import type { Carrier } from '../files/frame.tsx';
-import { howFar, Ring } from '../files/parts.tsx';
+import { howFar, Ring } from '../files/common.tsx';
 import { Tile } from '../files/tile.tsx';
 import { uploading } from '../store/outbox.ts';
 

@@ -3,26 +3,26 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { call, type Refused } from '../api/link.ts';
+import { call, type Refused } from '../api/socket.ts';
 import type { PostItem, PostNotice } from '../api/types.gen.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Rows, Switch } from '../look/rows.tsx';
-import { confirm } from '../look/sheet.tsx';
-import { gist } from '../messages/gist.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Rows, Switch } from '../ui/rows.tsx';
+import { confirm } from '../ui/sheet.tsx';
+import { gist } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { toComment, toTribe } from '../route.ts';
 import { outbox, post, refusal, type Sending } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { brief, t } from '../text/all.ts';
+import { brief, t } from '../i18n/all.ts';
 import { activity, unhidden, unreadNotices } from './activity.ts';
-import { useAsked } from './asked.ts';
-import { favourites, keyOf } from './own.ts';
-import { Nothing, toPost, TribeFace } from './parts.tsx';
+import { useAsked } from './queries.ts';
+import { favourites, keyOf } from './state.ts';
+import { Nothing, toPost, TribeFace } from './common.tsx';
 import { authorOf, Kept, Stranded, usePost } from './post.tsx';
 import type { List } from './tribes.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 export function OwnList({ list }: { list: List }) {
   const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: Seen }[list];
@@ -142,7 +142,7 @@ function Notice({ notice }: { notice: PostNotice }) {
     );
   return (
     <li>
-      <Lazy load={() => import('../meetups/mentioned.tsx')} what="MeetupNotice" props={{ notice, title }} quiet />
+      <Lazy load={() => import('../meetups/preview.tsx')} what="MeetupNotice" props={{ notice, title }} quiet />
       {dot}
     </li>
   );

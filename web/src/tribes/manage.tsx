@@ -1,33 +1,33 @@
 // The parts of a tribe besides its posts, and what members and moderators do there.
 
 import { useEffect } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
-import { openMissed } from '../catchup/own.ts';
+import { openMissed } from '../catchup/entry.ts';
 import { forEver, mute } from '../dialogs/menu.ts';
 import { Hide } from '../groups/modes.tsx';
-import { usePages } from '../groups/paged.ts';
-import { Face, PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { openMenu } from '../look/menu.tsx';
-import { Name, Rows } from '../look/rows.tsx';
-import { confirm, openSheet } from '../look/sheet.tsx';
-import { Quiet } from '../push/quiet.tsx';
+import { usePages } from '../groups/pagination.ts';
+import { Face, PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { openMenu } from '../ui/menu.tsx';
+import { Name, Rows } from '../ui/rows.tsx';
+import { confirm, openSheet } from '../ui/sheet.tsx';
+import { Quiet } from '../push/mute.tsx';
 import { go, toChat, toTribe } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
 import { post } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { brief, moment, t } from '../text/all.ts';
+import { brief, moment, t } from '../i18n/all.ts';
 import { Front, Laws } from './about.tsx';
 import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
 import { activity } from './activity.ts';
-import { useListed } from './asked.ts';
-import { keepFocus, Nothing } from './parts.tsx';
+import { useListed } from './queries.ts';
+import { keepFocus, Nothing } from './common.tsx';
 import { authorOf, Named } from './post.tsx';
 import type { Known, Part } from './tribe.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 interface Props {
   tribe: Known;
@@ -393,7 +393,7 @@ function Settings({ tribe }: Props) {
             <button
               class="wide"
               aria-haspopup="dialog"
-              onClick={() => void import('./found.tsx').then((m) => m.change(tribe))}
+              onClick={() => void import('./form.tsx').then((m) => m.change(tribe))}
             >
               <Name name={say.editTribe} hint={say.editTribeSays} />
               <span class="value">

@@ -1,6 +1,6 @@
 // Who is in a tribe, with all that moderators have for that in a group.
 
-import { Crowd } from '../groups/crowd.tsx';
+import { Crowd } from '../groups/member-tabs.tsx';
 import { useGroup } from '../groups/group.ts';
 import { route } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';

@@ -2,24 +2,24 @@
 
 import { useEffect } from 'preact/hooks';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
-import { howMany } from '../groups/there.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
+import { howMany } from '../groups/presence.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
 import { pageOf } from '../people/follows.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { useFollowed } from '../profiles/presence.ts';
 import { toChat, toTribe } from '../route.ts';
-import { searchIn } from '../search/own.ts';
+import { searchIn } from '../search/state.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
-import { t } from '../text/all.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
-import type { Rights } from './parts.tsx';
+import { t } from '../i18n/all.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import type { Rights } from './common.tsx';
 import { Layers, Wall } from './wall.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 const owners: Rights = [
   'SEND',

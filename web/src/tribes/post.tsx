@@ -3,33 +3,33 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { call } from '../api/link.ts';
+import { call } from '../api/socket.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
-import { answers } from '../assistant/own.tsx';
+import { answers } from '../assistant/entry.tsx';
 import { captionOf, itemsOf, refOf } from '../files/content.ts';
 import { Carried } from '../files/frame.tsx';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { Mark } from '../look/mark.tsx';
-import { placeOf } from '../look/menu.tsx';
-import { meetupOf, gist, label } from '../messages/gist.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { placeOf } from '../ui/menu.tsx';
+import { meetupOf, gist, label } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
-import { hostOf } from '../messages/parts.ts';
+import { hostOf } from '../messages/spans.ts';
 import { Poll } from '../messages/poll.tsx';
 import { isPoll } from '../messages/polls.ts';
-import { Words } from '../messages/words.tsx';
+import { Words } from '../messages/message-text.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import type { Message } from '../store/log.ts';
 import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { brief, moment, number, t } from '../text/all.ts';
+import { brief, moment, number, t } from '../i18n/all.ts';
 import { activity, same } from './activity.ts';
-import { shifts, useAsked, useAuthors } from './asked.ts';
-import { favourites } from './own.ts';
-import { reachable, sentence, toPost, toWall, Whose, type Rights } from './parts.tsx';
+import { shifts, useAsked, useAuthors } from './queries.ts';
+import { favourites } from './state.ts';
+import { reachable, sentence, toPost, toWall, Whose, type Rights } from './common.tsx';
 import { Translation } from './translation.tsx';
-import { useViewed } from './viewed.ts';
-import { say } from './words.ts';
+import { useViewed } from './views.ts';
+import { say } from './strings.ts';
 
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
@@ -116,7 +116,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
       <Translation under={conversation_id} item={item} />
       {children && meetupOf(item) && (
-        <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />
+        <Lazy load={() => import('../albums/list.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />
       )}
       <footer>
         <Like
@@ -264,7 +264,7 @@ export function Body({
       </div>
     );
   if (content.shared_post)
-    return <Lazy load={() => import('./shared.tsx')} what="SharedPost" props={content.shared_post} quiet />;
+    return <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!pictures.length && refOf(content))
     return (
       <div class="bubble filed">

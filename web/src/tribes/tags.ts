@@ -1,8 +1,8 @@
 // The hashtags in what somebody has written.
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
-import type { Written } from '../messages/marks.ts';
-import { partsOf } from '../messages/parts.ts';
+import type { Written } from '../messages/entities.ts';
+import { partsOf } from '../messages/spans.ts';
 
 /** The server takes so many in one post. Further ones stay plain text. */
 const most = 10;

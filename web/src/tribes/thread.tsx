@@ -2,28 +2,28 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { call, open, refusalOf } from '../api/link.ts';
-import { paced } from '../api/pace.ts';
+import { call, open, refusalOf } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
-import { Icon } from '../look/icons.tsx';
-import { placeOf } from '../look/menu.tsx';
-import { trimmed, type Written } from '../messages/marks.ts';
+import { Icon } from '../ui/icons.tsx';
+import { placeOf } from '../ui/menu.tsx';
+import { trimmed, type Written } from '../messages/entities.ts';
 import { Origin } from '../messages/origin.tsx';
 import { route, toComment, toTribe } from '../route.ts';
 import { pending, post, type Sending } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { brief, moment, t } from '../text/all.ts';
+import { brief, moment, t } from '../i18n/all.ts';
 import { commentMenu } from './actions.tsx';
 import { activity, same } from './activity.ts';
-import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './asked.ts';
+import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './queries.ts';
 import { useField } from './field.tsx';
-import { browsed } from './own.ts';
-import { Nothing, sentence, toList, Whose, type Rights } from './parts.tsx';
+import { browsed } from './state.ts';
+import { Nothing, sentence, toList, Whose, type Rights } from './common.tsx';
 import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
 import { Translation } from './translation.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** What the server takes, unless it is told otherwise. */
 const longest = 1000;

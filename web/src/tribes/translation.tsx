@@ -2,12 +2,12 @@
 
 import type { CommentItem, Content, PostItem } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
-import { Lazy } from '../look/lazy.tsx';
-import type { Item } from '../look/menu.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import type { Item } from '../ui/menu.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { isAsked, mayLeave, translating } from '../translate/own.ts';
+import { t } from '../i18n/all.ts';
+import { isAsked, mayLeave, translating } from '../translate/state.ts';
 
 interface Written {
   under: number;

@@ -1,27 +1,27 @@
 // One tribe, for its members and for strangers: what it is, the way in, and its parts.
 
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
+import { call, open } from '../api/socket.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
-import { useComing } from '../meetups/coming.ts';
+import { useComing } from '../meetups/upcoming.ts';
 import { invitations } from '../groups/invitations.ts';
-import { Icon, type IconName } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
-import { placeOf } from '../look/menu.tsx';
-import { Words } from '../messages/words.tsx';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { placeOf } from '../ui/menu.tsx';
+import { Words } from '../messages/message-text.tsx';
 import { toChat, toTribe } from '../route.ts';
-import { searchIn } from '../search/own.ts';
+import { searchIn } from '../search/state.ts';
 import { post } from '../store/outbox.ts';
 import { dialog, nameOf, person, tribes } from '../store/state.ts';
 import { overhear, soon } from '../store/sync.ts';
-import { ahead, number, t } from '../text/all.ts';
+import { ahead, number, t } from '../i18n/all.ts';
 import { Front, Laws } from './about.tsx';
-import { shifts, useAsked } from './asked.ts';
-import { browsed } from './own.ts';
-import { keepFocus, Nothing, TribeFace } from './parts.tsx';
+import { shifts, useAsked } from './queries.ts';
+import { browsed } from './state.ts';
+import { keepFocus, Nothing, TribeFace } from './common.tsx';
 import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
-import { say } from './words.ts';
+import { say } from './strings.ts';
 
 /** Known is all that the screen knows of a tribe. */
 export interface Known extends GetTribeResponse {
@@ -56,7 +56,7 @@ async function ask(conversation_id: number): Promise<Known> {
 }
 
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
-const albums = () => import('../albums/shelf.tsx');
+const albums = () => import('../albums/list.tsx');
 const manage = () => import('./manage.tsx');
 const events = () => import('../meetups/lists.tsx');
 

@@ -4,20 +4,20 @@
 // Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
 // Any address of a post can end with comment/<seq>.
 
-import { oneStop } from '../look/arrows.ts';
-import { Face } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
+import { oneStop } from '../ui/keyboard.ts';
+import { Face } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { openOwn } from '../people/follows.ts';
 import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
-import { number, t } from '../text/all.ts';
+import { number, t } from '../i18n/all.ts';
 import { unreadNotices } from './activity.ts';
-import { discovers } from './offers.ts';
-import { cards } from './own.ts';
-import { TribeFace } from './parts.tsx';
-import { say } from './words.ts';
+import { discovers } from './discovery.ts';
+import { cards } from './state.ts';
+import { TribeFace } from './common.tsx';
+import { say } from './strings.ts';
 
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
@@ -26,7 +26,7 @@ export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe'
 export type Stream = keyof typeof streams;
 export const offeredStreams = (): Stream[] => (discovers.value ? (Object.keys(streams) as Stream[]) : ['feed']);
 
-const found = () => void import('./found.tsx').then((m) => m.found());
+const found = () => void import('./form.tsx').then((m) => m.found());
 
 export function Tribes() {
   const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];

@@ -3,22 +3,22 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/link.ts';
-import { askFor } from '../files/offer.ts';
-import { PersonFace } from '../look/face.tsx';
-import { Icon } from '../look/icons.tsx';
-import { Lazy } from '../look/lazy.tsx';
+import { call, open } from '../api/socket.ts';
+import { askFor } from '../files/picker.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { askPins, pins } from '../messages/pins.tsx';
-import { seen } from '../messages/reading.ts';
+import { seen } from '../messages/read-marker.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { saidIn } from '../store/said.ts';
+import { saidIn } from '../store/pending-messages.ts';
 import { dialog, me } from '../store/state.ts';
-import { t } from '../text/all.ts';
-import { shifts, useNewPosts, useListed, useWaiting } from './asked.ts';
-import { Edge, media, Nothing, toWall, type Rights } from './parts.tsx';
+import { t } from '../i18n/all.ts';
+import { shifts, useNewPosts, useListed, useWaiting } from './queries.ts';
+import { Edge, media, Nothing, toWall, type Rights } from './common.tsx';
 import { Kept, Unsent } from './post.tsx';
-import type { Begin } from './write.tsx';
-import { say } from './words.ts';
+import type { Begin } from './editor.tsx';
+import { say } from './strings.ts';
 
 interface Props {
   conversation: number; // 0: it is the page of somebody whom the person does not follow.
@@ -144,7 +144,7 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 }
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
-  const write = (begin?: Begin) => void import('./write.tsx').then((m) => void m.write(d, rights, begin));
+  const write = (begin?: Begin) => void import('./editor.tsx').then((m) => void m.write(d, rights, begin));
   const adding = rights.includes('SEND_VIDEOS') ? say.addMedia : say.addPictures;
   return (
     <div class="card prompt">

@@ -3,8 +3,8 @@
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { language, t, type Language } from '../../text/all.ts';
-import { Icon } from '../../look/icons.tsx';
+import { language, t, type Language } from '../../i18n/all.ts';
+import { Icon } from '../../ui/icons.tsx';
 import { find, parse, type Emoji } from './names.ts';
 
 const files: Record<Language, () => Promise<{ default: string }>> = {

@@ -2,15 +2,15 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { Icon } from '../../look/icons.tsx';
-import { Name } from '../../look/rows.tsx';
-import { openSheet, Sheet } from '../../look/sheet.tsx';
-import { language } from '../../text/all.ts';
+import { Icon } from '../../ui/icons.tsx';
+import { Name } from '../../ui/rows.tsx';
+import { openSheet, Sheet } from '../../ui/sheet.tsx';
+import { language } from '../../i18n/all.ts';
 import { markPrivate, trouble, unmarkPrivate } from '../locate.ts';
-import { recall, written } from '../own.ts';
-import { agreed, attempt, busy, troubleInWords } from '../show.tsx';
-import { say as common } from '../words.ts';
-import { say } from './words.ts';
+import { recall, written } from '../state.ts';
+import { agreed, attempt, busy, troubleInWords } from '../visibility.tsx';
+import { say as common } from '../strings.ts';
+import { say } from './strings.ts';
 
 /** maxPrivate bounds the list. None is ever pushed out, for the person would be shown there again. */
 const maxPrivate = 20;

@@ -1,0 +1,130 @@
+// A reader has an empty folder, a shell and a browser, and does what the documentation says.
+
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { Link } from '../../web/test/proxy.mjs';
+import { shared, until } from '../../web/test/fixture.mjs';
+
+export const here = (path) => fileURLToPath(new URL(path, import.meta.url));
+export const usual = '127.0.0.1:8000';
+export const address = () => `127.0.0.1:${shared.server.port}`;
+export const get = async (path) => (await fetch(`http://${address()}${path}`)).text();
+export const phone = { viewport: { width: 390, height: 780 } };
+
+/** blocks returns the blocks of code of a page, each with the name after its language. */
+export async function blocks(page) {
+  return [...(await get(`/docs/${page}.md`)).matchAll(/^```\w+ ?(.*)\n([\s\S]*?)^```$/gm)].map(([, name, code]) => ({
+    name,
+    code,
+  }));
+}
+
+export const claims = [];
+
+/** test adds a test, which gets a reader. */
+export function test(name, body) {
+  claims.push({
+    name,
+    async run() {
+      const reader = new Reader();
+      reader.dir = await mkdtemp(join(tmpdir(), 'kith-docs-'));
+      try {
+        await body(reader);
+        assert.deepEqual(reader.errors, []);
+      } finally {
+        for (const end of reader.ends.reverse()) await end();
+        await rm(reader.dir, { recursive: true });
+      }
+    },
+  });
+}
+
+class Reader {
+  ends = [];
+  errors = [];
+  env = {
+    ...process.env,
+    PATH: `${here('../../bin')}:${here('node_modules/.bin')}:${process.env.PATH}`,
+    npm_config_prefer_offline: 'true',
+    npm_config_audit: 'false',
+    npm_config_update_notifier: 'false',
+  };
+
+  adds(file, text) {
+    return appendFile(join(this.dir, file), text);
+  }
+  hasPackages() {
+    return symlink(here('node_modules'), join(this.dir, 'node_modules'));
+  }
+
+  /** hasSDK gives them the SDK and a WebSocket. */
+  async hasSDK() {
+    await mkdir(join(this.dir, 'node_modules'));
+    for (const [name, from] of [
+      ['centrifuge', '../../web/'],
+      ['ws', ''],
+    ])
+      await symlink(here(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
+  }
+
+  /** runs runs commands to their end, and returns what they print. */
+  async runs(commands) {
+    return (await promisify(execFile)('bash', ['-ec', commands], { cwd: this.dir, env: this.env })).stdout;
+  }
+
+  /** starts leaves a command running. It waits until that prints a pattern, and returns its first group. */
+  async starts(command, pattern) {
+    const child = spawn('bash', ['-c', `exec ${command}`], { cwd: this.dir, env: this.env });
+    const ended = once(child, 'exit');
+    this.ends.push(() => {
+      child.kill('SIGKILL');
+      return ended;
+    });
+    let printed = '';
+    for (const out of [child.stdout, child.stderr])
+      out.on('data', (part) => {
+        printed += part;
+      });
+    await until(true, () => pattern.test(printed) || printed);
+    return printed.match(pattern)[1];
+  }
+
+  /** link opens a network that can fail. The port to which it leads, `to`, can be set later. */
+  async link(to) {
+    const link = await Link.open();
+    this.ends.push(() => link.close());
+    return Object.assign(link, {
+      to,
+      port: new URL(link.url).port,
+      join: (near) => Link.prototype.join.call(link, near, link.to),
+    });
+  }
+
+  async browses(url, settings) {
+    const context = await shared.browser.newContext(settings);
+    this.ends.push(() => context.close());
+    context.setDefaultTimeout(60_000);
+    context.on('weberror', (e) => this.errors.push(String(e.error().stack)));
+    context.on('console', (m) => {
+      if (m.text().includes('Content Security Policy')) this.errors.push(m.text());
+    });
+    await context.addInitScript({ path: here('../../web/node_modules/axe-core/axe.min.js') });
+    const page = await context.newPage();
+    await page.goto(url);
+    return page;
+  }
+}
+
+/** barriers returns what axe finds, and says if the page is wider than its window. */
+export const barriers = (page) =>
+  page.evaluate(async () => {
+    const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
+    const found = violations.flatMap((v) => v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)}`));
+    return document.documentElement.scrollWidth > innerWidth ? [...found, `${location.pathname} is too wide`] : found;
+  });

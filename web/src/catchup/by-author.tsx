@@ -1,0 +1,126 @@
+// "Who said what about …": what search finds, by person.
+
+import { call } from '../api/socket.ts';
+import type { FoundMessage } from '../api/types.gen.ts';
+import { titleOf } from '../dialogs/list.tsx';
+import { ChatFace, PersonFace } from '../ui/avatar.tsx';
+import { Origin } from '../messages/origin.tsx';
+import { toComment } from '../route.ts';
+import { keyOf, piecesOf } from '../search/hits.ts';
+import { dialog } from '../store/state.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { Better, chosen } from './ask-assistant.tsx';
+import { When } from './digest.tsx';
+import { toMessage, touches, writerOf } from './quotes.ts';
+import { say } from './strings.ts';
+
+/** The latest so many messages are shown. In a long history a page may be short, so several are asked for. */
+const most = { messages: 50, pages: 4 };
+/** So many of each person are open at first. */
+const firstFew = 3;
+
+async function find(words: string) {
+  const found: FoundMessage[] = [];
+  let [cursor, forgiven, unindexed] = ['', false, false];
+  for (let pages = 0; pages < most.pages && found.length < most.messages && (cursor || !pages); pages++) {
+    const page = await call('Search.Messages', { filter: { words }, cursor, limit: most.messages - found.length });
+    found.push(...(page.found ?? []));
+    [cursor, forgiven, unindexed] = [
+      page.cursor ?? '',
+      forgiven || Boolean(page.fuzzy),
+      unindexed || Boolean(page.unindexed || page.older_comments),
+    ];
+  }
+  return { found, forgiven, partial: Boolean(cursor) || unindexed };
+}
+
+/** byPerson puts first who has said most. Posts without an author are those of their channel. */
+function byPerson(found: readonly FoundMessage[]): [string, FoundMessage[]][] {
+  const all = new Map<string, FoundMessage[]>();
+  for (const hit of found) {
+    const who = hit.by ? `@${hit.by}` : `${hit.conversation_id}`;
+    all.set(who, [...(all.get(who) ?? []), hit]);
+  }
+  return [...all].sort(([, a], [, b]) => b.length - a.length);
+}
+
+export function Said({ words }: { words: string }) {
+  const [answer] = useAsked(
+    () => find(words),
+    (event): boolean => touches(event, answer.peek()?.found ?? []),
+  );
+  const { found = [], forgiven, partial } = answer.value ?? {};
+  const notes =
+    answer.value === null
+      ? [say.notSought]
+      : !answer.value
+        ? []
+        : [found.length ? say.messages(found.length) : say.nobodySaid, forgiven && say.similar, partial && say.notAll];
+  return (
+    <>
+      <p class="small soft" role="status">
+        {notes.filter(Boolean).join(' · ')}
+      </p>
+      {found.filter((hit) => !hit.comment).length > 1 && (
+        <Better
+          about={chosen(found.filter((hit) => !hit.comment))}
+          question={say.saidQuestion(words)}
+          label={say.sumUp}
+        />
+      )}
+      {byPerson(found).map(([who, hits]) => (
+        <Speaker key={who} hits={hits} />
+      ))}
+    </>
+  );
+}
+
+function Speaker({ hits }: { hits: FoundMessage[] }) {
+  const first = hits[0]!;
+  const d = dialog(first.conversation_id!);
+  const list = (some: FoundMessage[]) => (
+    <ol class="excerpts">
+      {some.map((hit) => (
+        <Hit key={keyOf(hit)} hit={hit} />
+      ))}
+    </ol>
+  );
+  return (
+    <article class="card digest speaker" aria-label={writerOf(first)}>
+      <header>
+        {first.by || !d ? <PersonFace id={first.by ?? ''} size={32} /> : <ChatFace dialog={d} size={32} />}
+        <h3 class="grow cut">
+          <bdi>{writerOf(first)}</bdi>
+        </h3>
+        <span class="small soft">{say.messages(hits.length)}</span>
+      </header>
+      {list(hits.slice(0, firstFew))}
+      {hits.length > firstFew && (
+        <details>
+          <summary class="small">{say.more(hits.length - firstFew)}</summary>
+          {list(hits.slice(firstFew))}
+        </details>
+      )}
+    </article>
+  );
+}
+
+function Hit({ hit }: { hit: FoundMessage }) {
+  const d = dialog(hit.conversation_id!);
+  return (
+    <li>
+      <a href={toComment(toMessage(hit), hit.comment)}>
+        <span class="grow">
+          <span class="three" dir="auto">
+            <Origin of={hit} inline />
+            {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
+          </span>
+          <span class="byline tiny faint">
+            {d && <bdi class="cut">{titleOf(d)}</bdi>}
+            <When at={hit.at} />
+          </span>
+        </span>
+      </a>
+    </li>
+  );
+}

@@ -1,0 +1,356 @@
+// What the pages of the console are made of.
+
+import { signal, useSignal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import { ask, curl, tenant, type Asked } from './api.ts';
+import { minute, report, type Report } from './metrics.ts';
+
+interface PageProps<T> {
+  title: string;
+  says?: ComponentChildren;
+  tools?: ComponentChildren;
+  asked: Asked<T>;
+  children: (answer: T) => ComponentChildren;
+}
+
+export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
+  document.title = `${title} · Kith console`;
+  const command = curl(report.value.server.socket, asked.path, asked.body);
+  const notices = report.value.notices.filter(
+    (n) => location.hash === `#/${n.page}` && (n.tenant ?? tenant.value) === tenant.value,
+  );
+  const copy = async () => navigator.clipboard.writeText(command);
+  return (
+    <>
+      <header>
+        <h1 class="grow">
+          <bdi>{title}</bdi>
+        </h1>
+        {tools}
+        <button
+          class="button little"
+          onClick={() =>
+            copy().then(
+              () => tell('Copied. Run it on the server’s machine.'),
+              () => tell(command),
+            )
+          }
+        >
+          <Icon name="copy" small />
+          Copy as curl
+        </button>
+      </header>
+      {says && (
+        <p class="lead">
+          <span>{says}</span>
+        </p>
+      )}
+      {notices.map((n) => (
+        <p class="strip">
+          <Icon name="warn" />
+          <Notice {...n} />
+        </p>
+      ))}
+      {asked.failed && (
+        <p class="strip" role="alert">
+          <Icon name="warn" />
+          {asked.failed}
+          {asked.answer && ' What you see is from before.'}
+        </p>
+      )}
+      {asked.answer && children(asked.answer)}
+    </>
+  );
+}
+
+export const Notice = ({ what, why, since }: Report['notices'][0]) => (
+  <span class="grow">
+    <b>
+      {what}
+      {since && `, since ${minute(since)}`}.
+    </b>{' '}
+    {why}
+  </span>
+);
+
+export const Card = ({
+  title,
+  beside,
+  children,
+}: {
+  title?: string;
+  beside?: ComponentChildren;
+  children: ComponentChildren;
+}) => (
+  <section class="card part">
+    {title && (
+      <header>
+        <h2 class="grow">{title}</h2>
+        {beside}
+      </header>
+    )}
+    {children}
+  </section>
+);
+
+/** A Column has words, unless it says that it has a number or a long text. One without a name has buttons. */
+export type Column<T> = [name: string, cell: (row: T) => ComponentChildren, kind?: 'num' | 'long'];
+
+export function Table<T>({
+  of,
+  rows,
+  columns,
+  none,
+}: {
+  of: string;
+  rows: T[];
+  columns: Column<T>[];
+  none: [IconName, string];
+}) {
+  if (!rows.length)
+    return (
+      <div class="nothing">
+        <Icon name={none[0]} />
+        <p class="soft">{none[1]}</p>
+      </div>
+    );
+  return (
+    <div class="across" role="group" aria-label={of} tabIndex={0}>
+      <table>
+        <thead>
+          <tr>
+            {columns.map(([name, , kind = 'short']) => (
+              <th class={kind}>{name || <span class="sr">Action</span>}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr>
+              {columns.map(([name, cell, kind = 'short'], i) =>
+                i ? (
+                  <td class={kind} data-column={name}>
+                    {cell(row)}
+                  </td>
+                ) : (
+                  <th class={kind} scope="row">
+                    {cell(row)}
+                  </th>
+                ),
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+export const Facts = ({ all }: { all: Record<string, ComponentChildren> }) => (
+  <dl class="card part facts">
+    {Object.entries(all).map(([name, value]) => (
+      <div>
+        <dt>{name}</dt>
+        <dd>{value}</dd>
+      </div>
+    ))}
+  </dl>
+);
+
+export const Tabs = ({
+  all,
+  now,
+  choose,
+}: {
+  all: Record<string, string>;
+  now: string;
+  choose: (key: string) => void;
+}) => (
+  <div class="tabs">
+    {Object.entries(all).map(([key, name]) => (
+      <button type="button" aria-pressed={key === now} onClick={() => choose(key)}>
+        {name}
+      </button>
+    ))}
+  </div>
+);
+
+/** Asks is one field and one button. */
+export function Asks({
+  field,
+  first,
+  button,
+  does,
+}: {
+  field: string;
+  first?: string;
+  button: string;
+  does: (text: string) => unknown;
+}) {
+  const [text, busy] = [useSignal(first ?? ''), useSignal(false)];
+  const send = async (e: Event) => {
+    e.preventDefault();
+    busy.value = true;
+    await does(text.value.trim());
+    busy.value = false;
+  };
+  return (
+    <form class="asks" onSubmit={send}>
+      <label class="field">
+        <input
+          required
+          autocomplete="off"
+          spellcheck={false}
+          placeholder={field}
+          aria-label={field}
+          value={text.value}
+          onInput={(e) => {
+            text.value = e.currentTarget.value;
+          }}
+        />
+      </label>
+      <button class="button main" disabled={busy.value}>
+        {button}
+      </button>
+    </form>
+  );
+}
+
+/** useFilter returns a field, and whether a row has what is in it. */
+export function useFilter(): [ComponentChildren, (row: object) => boolean] {
+  const text = useSignal('');
+  const wanted = text.value.trim().toLowerCase();
+  return [
+    <label class="field">
+      <Icon name="search" small />
+      <input
+        type="search"
+        placeholder="Filter"
+        aria-label="Filter"
+        onInput={(e) => {
+          text.value = e.currentTarget.value;
+        }}
+      />
+    </label>,
+    (row) => JSON.stringify(Object.values(row)).toLowerCase().includes(wanted),
+  ];
+}
+
+export interface Paged<T> {
+  items: T[];
+  next?: number;
+}
+
+/** usePages returns where the current page of a list begins, and the buttons that lead to others. */
+export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren] {
+  const before = useSignal<At[]>([]);
+  const now = before.value;
+  return [
+    now.at(-1) ?? first,
+    ({ next }) =>
+      Boolean(next || now.length) && (
+        <div class="asks">
+          <button
+            class="button little"
+            disabled={!now.length}
+            onClick={() => {
+              before.value = now.slice(0, -1);
+            }}
+          >
+            Previous
+          </button>
+          <button
+            class="button little"
+            disabled={!next}
+            onClick={() => {
+              before.value = [...now, next!];
+            }}
+          >
+            Next
+          </button>
+        </div>
+      ),
+  ];
+}
+
+export const toUser = (id: string) => `#/users/${encodeURIComponent(id)}`;
+export const UserLink = ({ id }: { id?: string }) =>
+  id ? (
+    <a href={toUser(id)}>
+      <bdi>{id}</bdi>
+    </a>
+  ) : (
+    <>–</>
+  );
+export const TalkLink = ({ id }: { id: number | string }) => <a href={`#/conversations/${id}`}>{id}</a>;
+
+const told = signal('');
+const toldFor = 6000;
+let forget = 0;
+
+export function tell(what: string) {
+  told.value = what;
+  clearTimeout(forget);
+  forget = self.setTimeout(() => {
+    told.value = '';
+  }, toldFor);
+}
+
+/** act changes something, and says how it went. */
+export const act = (path: string, body: object, done: string) =>
+  ask(path, body).then(
+    () => tell(done),
+    (no: Error) => tell(no.message),
+  );
+
+interface Doubt {
+  title: string;
+  says: string;
+  field?: string;
+  button: string;
+  does: (text: string) => void;
+}
+
+/** doubt is what the operator is asked before something happens to a person. */
+export const doubt = signal<Doubt | undefined>(undefined);
+
+/** Above is what lies over the page. */
+export const Above = () => (
+  <>
+    {doubt.value && <Sure {...doubt.value} />}
+    <div class="toast" role="status">
+      {told.value && <p class="card">{told.value}</p>}
+    </div>
+  </>
+);
+
+function Sure({ title, says, field, button, does }: Doubt) {
+  const box = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => box.current!.showModal(), []);
+  const close = () => {
+    doubt.value = undefined;
+  };
+  return (
+    <dialog class="over card" ref={box} aria-label={title} onClose={close}>
+      <header class="bar">
+        <h2 class="grow cut">{title}</h2>
+      </header>
+      <form class="form" method="dialog" onSubmit={(e) => does(e.currentTarget.querySelector('input')?.value ?? '')}>
+        <p class="soft">{says}</p>
+        {field && (
+          <label class="field">
+            <input required placeholder={field} aria-label={field} />
+          </label>
+        )}
+        <div class="ends">
+          <button type="button" class="button" onClick={() => box.current!.close()}>
+            Cancel
+          </button>
+          <button class="button bad">{button}</button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,77 @@
+// Where the person looks, for as long as this page is open. The browser's point, or the town that they have chosen, stays here: only its district is told.
+
+import { effect, signal, useSignal } from '@preact/signals';
+import { Icon } from '../ui/icons.tsx';
+import { refusal } from '../store/outbox.ts';
+import { me } from '../store/state.ts';
+import { t } from '../i18n/all.ts';
+import { say as ofTribes } from '../tribes/strings.ts';
+import { say } from './strings.ts';
+
+/** near has a `name` if the person has chosen the place. Otherwise it is where they are. */
+export const near = signal<{ district?: string; name?: string }>({});
+effect(() => {
+  void me.value;
+  near.value = {};
+});
+
+/** chooseDistrict asks for a town or a point. */
+export const chooseDistrict = (take: (district: string, name: string) => void) =>
+  void import('../towns/picker.tsx').then((m) =>
+    m.choosePlace((place) => {
+      import('../tribes/home-area.ts')
+        .then((grid) => grid.district(place))
+        .then(
+          (district) => take(district, place.name),
+          () => {
+            refusal.value = t.notLoaded;
+          },
+        );
+    }),
+  );
+
+export function Near() {
+  const locating = useSignal(false);
+  const { district, name } = near.value;
+  const mine = Boolean(district && !name);
+  const toggle = async () => {
+    if (mine || locating.value) return void ([near.value, locating.value] = [{}, false]);
+    locating.value = true;
+    const found = await import('../tribes/home-area.ts').then((m) => m.district()).catch(() => '');
+    if (!locating.value) return; // They have turned it off, or chosen a place, meanwhile.
+    locating.value = false;
+    if (found) near.value = { district: found };
+    else refusal.value = ofTribes.noFix;
+  };
+  const choose = () =>
+    chooseDistrict((chosen, town) => {
+      [near.value, locating.value] = [{ district: chosen, name: town }, false];
+    });
+  return (
+    <>
+      <button
+        class="button little near-me"
+        aria-pressed={mine}
+        aria-busy={locating.value}
+        onClick={() => void toggle()}
+      >
+        <Icon name="place" small />
+        {say.nearMe}
+      </button>
+      <button
+        class="button little near-me"
+        aria-pressed={Boolean(name)}
+        aria-haspopup={name ? undefined : 'dialog'}
+        onClick={() => {
+          if (name) near.value = {};
+          else choose();
+        }}
+      >
+        <span class="cut">{name ? say.nearTown(name) : say.elsewhere}</span>
+        <Icon name={name ? 'x' : 'down'} small />
+      </button>
+    </>
+  );
+}
+
+export const NearSays = () => (near.value.district ? <p class="small faint">{say.nearSays}</p> : null);

@@ -1,0 +1,29 @@
+// What the feed, discovery and recommendations share.
+
+import { Icon } from '../ui/icons.tsx';
+import { toTribe } from '../route.ts';
+import { t } from '../i18n/all.ts';
+import { unreadNotices } from '../tribes/activity.ts';
+import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
+import { say as ofTribes } from '../tribes/strings.ts';
+import './feed.css';
+
+/** Top names a screen. On a phone, where nothing stands beside it, it leads to the other two and to the person's tribes. */
+export const Top = ({ at }: { at: Stream }) => (
+  <header class="bar streams">
+    <h1 class="who grow">
+      <span class="cut">{ofTribes.streams[at]}</span>
+    </h1>
+    <nav class="tabs grow" aria-label={t.whatToShow}>
+      {offeredStreams().map((to) => (
+        <a key={to} href={toTribe(to)} aria-current={to === at ? 'page' : undefined}>
+          {ofTribes.streams[to]}
+        </a>
+      ))}
+    </nav>
+    <a class="icon to-all" href={toTribe('all')} aria-label={ofTribes.yourTribes} title={ofTribes.yourTribes}>
+      <Icon name="tribes" />
+      {unreadNotices() > 0 && <span class="badge dot" />}
+    </a>
+  </header>
+);

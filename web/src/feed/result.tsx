@@ -1,0 +1,78 @@
+// Something that was found or is recommended, as a stranger sees it.
+
+import type { DiscoveryItem } from '../api/types.gen.ts';
+import { MeetupRow } from '../meetups/row.tsx';
+import { Face } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Mark } from '../ui/badge.tsx';
+import { toChat, toTribe } from '../route.ts';
+import { nameOf } from '../store/state.ts';
+import { t } from '../i18n/all.ts';
+import { TribeFace } from '../tribes/common.tsx';
+import { Kept } from '../tribes/post.tsx';
+import { say as ofTribes } from '../tribes/strings.ts';
+import { say } from './strings.ts';
+
+export const keyOf = (f: DiscoveryItem) => f.person?.user_id ?? `${f.conversation_id} ${f.seq ?? 0}`;
+
+export function Found({ what: f }: { what: DiscoveryItem }) {
+  const { conversation_id: id = 0, person: p, members = 0 } = f;
+  if (f.meetup)
+    return (
+      <div class="card found-event">
+        <MeetupRow item={f.meetup} away />
+      </div>
+    );
+  if (f.post) return <Kept conversation={id} seq={f.post.seq!} listed={f.post} away />;
+  const name = p ? nameOf({ ...p, user_id: p.user_id! }) : f.name!;
+  const [to, face, facts] = p
+    ? [
+        toTribe('of', p.user_id!),
+        <Face id={p.user_id!} name={name} picture={p.avatar} size={52} />,
+        [p.username ? `@${p.username}` : say.kind.PAGE, p.followers && t.followers(p.followers)],
+      ]
+    : f.kind === 'CHANNEL'
+      ? [toChat(id), <Face id={id} name={name} shape="group" size={52} />, [say.kind.CHANNEL, t.subscribers(members)]]
+      : [
+          toTribe(id),
+          <TribeFace tribe={f} size={52} />,
+          [say.kind.TRIBE, t.members(members), ofTribes.joinedBy[f.join_rule ?? 'INVITED']],
+        ];
+  const about = p?.bio ?? f.description;
+  return (
+    <article class="card found-one" aria-label={name}>
+      {face}
+      <div class="grow">
+        <h2>
+          <a class="cut" dir="auto" href={to}>
+            {name}
+          </a>
+          {p && <Mark of={p} />}
+          {f.joined && (
+            <span class="chip on">
+              <Icon name="check" small />
+              {say.joined}
+            </span>
+          )}
+        </h2>
+        <p class="small soft">{facts.filter(Boolean).join(' · ')}</p>
+        {about && (
+          <p class="three" dir="auto">
+            {about}
+          </p>
+        )}
+        {f.tags && (
+          <p class="topics">
+            {f.tags.map((tag) => (
+              <a key={tag} class="chip" href={toTribe('discover', tag)}>
+                <span class="cut" dir="auto">
+                  {tag}
+                </span>
+              </a>
+            ))}
+          </p>
+        )}
+      </div>
+    </article>
+  );
+}

@@ -1,0 +1,99 @@
+// The person chooses the part of a photo that becomes their picture. Only that part leaves the device.
+
+import { useSignal } from '@preact/signals';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { refusal } from '../store/outbox.ts';
+import { t } from '../i18n/index.ts';
+import { drawn } from './inspect.ts';
+import { useAddress } from './common.tsx';
+import { postWith } from './send.ts';
+import { say } from './strings.ts';
+
+/** The side of what is uploaded, in px. */
+const side = 640;
+
+export async function cropAvatar(file: File) {
+  const image = Object.assign(new Image(), { src: URL.createObjectURL(file) });
+  try {
+    await image.decode();
+    openSheet(() => <Crop file={file} image={image} />);
+  } catch {
+    closeSheet();
+    refusal.value = say.noPicture;
+  }
+  URL.revokeObjectURL(image.src);
+}
+
+function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
+  const src = useAddress(file);
+  const now = useSignal({ zoom: 1, x: 0, y: 0 }); // All lengths are in sides of the square; x and y lead from its middle to the photo's.
+  const least = Math.min(image.naturalWidth, image.naturalHeight);
+  const sizeAt = (zoom: number) => [(image.naturalWidth / least) * zoom, (image.naturalHeight / least) * zoom] as const;
+  const move = (dx: number, dy: number, zoom = now.value.zoom) => {
+    const [width, height] = sizeAt(zoom);
+    const within = (n: number, size: number) =>
+      Math.max((1 - size) / 2, Math.min((n * zoom) / now.value.zoom, (size - 1) / 2));
+    now.value = { zoom, x: within(now.value.x + dx, width), y: within(now.value.y + dy, height) };
+  };
+  const [width, height] = sizeAt(now.value.zoom);
+  const [left, top] = [now.value.x + (1 - width) / 2, now.value.y + (1 - height) / 2];
+  const drag = (down: PointerEvent & { currentTarget: HTMLElement }) => {
+    const box = down.currentTarget;
+    let was: PointerEvent = down;
+    box.setPointerCapture(down.pointerId);
+    box.onpointermove = (e) => {
+      if (e.isPrimary) {
+        move((e.x - was.x) / box.clientWidth, (e.y - was.y) / box.clientWidth);
+        was = e;
+      }
+    };
+    box.onlostpointercapture = () => {
+      box.onpointermove = null;
+    };
+  };
+  const keys = (e: KeyboardEvent) => {
+    const [dx, dy] = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[e.key] ?? [];
+    if (dx !== undefined) {
+      e.preventDefault();
+      move(dx / 20, dy! / 20);
+    }
+  };
+  const save = async (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    const photo = await drawn(side, side, (pen) =>
+      pen.drawImage(image, left * side, top * side, width * side, height * side),
+    );
+    if (photo) postWith('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
+    else refusal.value = say.noPicture;
+  };
+  const percent = (n: number) => `${n * 100}%`;
+  return (
+    <Sheet title={say.yourPhoto}>
+      <form class="form scroll" onSubmit={save}>
+        <div class="crop" tabIndex={0} role="group" aria-label={say.movePhoto} onPointerDown={drag} onKeyDown={keys}>
+          <img
+            src={src}
+            alt=""
+            draggable={false}
+            style={{ left: percent(left), top: percent(top), width: percent(width), height: percent(height) }}
+          />
+        </div>
+        <input
+          type="range"
+          min={1}
+          max={4}
+          step={0.05}
+          value={now.value.zoom}
+          aria-label={say.zoom}
+          onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
+        />
+        <footer class="ends">
+          <button class="button main" autofocus>
+            {t.save}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+}

@@ -1,0 +1,105 @@
+// Plays a film by a link, in ranges. When the link is refused or the connection breaks, it gets another
+// one and goes on where it was.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import type { FilePlace } from '../api/types.gen.ts';
+import { t } from '../i18n/index.ts';
+import { isFinal, linkTo, pause, troubleOf, type Trouble } from './fetch.ts';
+import { alone, Troubled } from './common.tsx';
+import { say } from './strings.ts';
+
+/** A film that waits for bytes and has got none for so many ms has lost its connection. */
+const stalled = 5000;
+/** If it fails so often at one position although the server sends bytes, the browser cannot play it. */
+const hopeless = 3;
+
+export function Film({ place, poster }: { place: FilePlace; poster?: string }) {
+  const video = useRef<HTMLVideoElement>(null);
+  const trouble = useSignal<Trouble | undefined>(undefined);
+  useEffect(
+    () =>
+      play(video.current!, place, (why) => {
+        trouble.value = why;
+      }),
+    [],
+  );
+  const why = trouble.value;
+  return (
+    <>
+      <video
+        ref={video}
+        controls={!why || why === 'failed'}
+        playsInline
+        poster={poster}
+        aria-label={t.video}
+        controlsList="nodownload"
+        onPlay={(e) => alone(e.currentTarget)}
+      />
+      <span role="status">
+        {why === 'failed' ? <span class="trouble">{say.reconnecting}</span> : why && <Troubled trouble={why} />}
+      </span>
+    </>
+  );
+}
+
+/** play goes on until the returned function is called. */
+function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) => void): () => void {
+  const stop = new AbortController();
+  const on = (types: string, act: () => void) => {
+    for (const type of types.split(' ')) video.addEventListener(type, act, { signal: stop.signal });
+  };
+  const unload = () => {
+    video.removeAttribute('src');
+    video.load();
+  };
+  let [at, playing, failures, useless, timer] = [0, true, 0, 0, 0];
+  const after = (ms: number) => {
+    clearTimeout(timer);
+    timer = self.setTimeout(load, ms);
+  };
+  async function load() {
+    if (video.readyState) at = video.currentTime;
+    try {
+      const link = await linkTo(place);
+      if (stop.signal.aborted) return;
+      if (
+        video.error &&
+        video.error.code !== MediaError.MEDIA_ERR_NETWORK &&
+        (await fetch(link, { headers: { Range: 'bytes=0-0' }, cache: 'no-store' })).ok &&
+        ++useless >= hopeless
+      )
+        return tell('unplayable');
+      Object.assign(video, { src: link, defaultPlaybackRate: video.playbackRate, autoplay: playing });
+      video.currentTime = at;
+    } catch (error) {
+      if (stop.signal.aborted) return;
+      tell(troubleOf(error));
+      if (isFinal(troubleOf(error))) unload();
+      else after(pause(failures++));
+    }
+  }
+  on('play pause', () => {
+    if (!video.error) playing = !video.paused;
+  });
+  on('error', () => after(pause(failures++) / 2));
+  on('waiting seeking loadstart progress', () => {
+    if (video.readyState < video.HAVE_FUTURE_DATA && !video.error && video.src) after(stalled);
+  });
+  on('canplay playing', () => {
+    clearTimeout(timer);
+    tell();
+  });
+  on('loadedmetadata', () => {
+    if (!video.autoplay) clearTimeout(timer);
+  }); // A phone loads no more until it is told to play.
+  on('timeupdate', () => {
+    if (Math.abs(video.currentTime - at) > 1) failures = useless = 0;
+  });
+  void load();
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+    unload();
+  };
+}

@@ -1,0 +1,66 @@
+// A block keeps nobody out of a group. So the chat says when such a person reads along.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/socket.ts';
+import { Icon } from '../ui/icons.tsx';
+import { blocked } from '../people/blocked.tsx';
+import type { Dialog } from '../store/dialog.ts';
+import { nameOf, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
+import { list, t } from '../i18n/all.ts';
+
+/** Each question about members names ten people. Of somebody who has blocked very many, only the latest are looked for. */
+const [atOnce, most] = [10, 100];
+
+async function membersAmong(conversation_id: number, ids: string[]) {
+  const here = [];
+  while (ids.length)
+    here.push(
+      ...((await call('Groups.GetMembers', { conversation_id, user_ids: ids.splice(0, atOnce) })).members ?? []),
+    );
+  return here.map((m) => m.user_id!);
+}
+
+export function Unwanted({ dialog: d }: { dialog: Dialog }) {
+  const asked = useSignal<readonly string[]>([]);
+  const moved = useSignal(new Map<string, boolean>()); // Who has come or gone since they were asked for.
+  const all = blocked.value.map((b) => b.user_id!);
+  useEffect(() => {
+    if (!open.value) return;
+    let current = true;
+    moved.value = new Map();
+    membersAmong(d.conversation_id!, all.slice(0, most)).then(
+      (here) => {
+        if (current) asked.value = here;
+      },
+      () => {},
+    ); // The next connection asks again.
+    const stop = hear((event) => {
+      if (event.conversation !== d.conversation_id) return;
+      const note = (id = '', here = true) => {
+        if (all.includes(id)) moved.value = new Map(moved.value).set(id, here);
+      };
+      if (event.type === 'MembersJoined') for (const id of event.body.user_ids ?? []) note(id);
+      if (event.type === 'MemberJoined' || event.type === 'MemberLeft' || event.type === 'MemberRemoved')
+        note(event.body.user_id, event.type === 'MemberJoined');
+    });
+    return () => {
+      current = false;
+      stop();
+    };
+  }, [d.conversation_id, open.value, all.join()]);
+  const ids = all.filter((id) => moved.value.get(id) ?? asked.value.includes(id));
+  if (!ids.length) return null;
+  return (
+    <p class="kept small" role="status">
+      <Icon name="warn" small />
+      {t.blockedHere(
+        list(
+          ids.slice(0, 3).map((id) => nameOf(person(id))),
+          'unit',
+        ),
+      )}
+    </p>
+  );
+}

@@ -1,0 +1,33 @@
+// The groups in which somebody else is, too.
+
+import { useEffect } from 'preact/hooks';
+import { titleOf } from '../dialogs/list.tsx';
+import { ChatFace } from '../ui/avatar.tsx';
+import { toChat } from '../route.ts';
+import { t } from '../i18n/all.ts';
+import { inCommon, meetPeople } from './acquaintances.ts';
+import { howMany } from './presence.ts';
+
+export function InCommon({ user }: { user: string }) {
+  useEffect(() => void meetPeople(), [user]);
+  const groups = inCommon(user).filter((g) => !g.settings?.hidden);
+  if (!groups.length) return null;
+  return (
+    <>
+      <h2>{t.inCommon}</h2>
+      <ul class="card rows people">
+        {groups.map((g) => (
+          <li key={g.conversation_id}>
+            <a href={toChat(g.conversation_id!)}>
+              <ChatFace dialog={g} size={36} />
+              <b class="grow cut" dir="auto">
+                {titleOf(g)}
+              </b>
+              <span class="small soft">{howMany(g)}</span>
+            </a>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,40 @@
+// The invitations in the list of chats.
+
+import { ChatFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { route, toChat } from '../route.ts';
+import { nameOf, person } from '../store/state.ts';
+import { brief, t } from '../i18n/all.ts';
+import { invitations } from './invitations.ts';
+import { asDialog } from './join.tsx';
+
+export const Invitations = () => (
+  <>
+    {invitations.value.map(({ conversation_id = 0, by = '', at = 0, to }) => (
+      <li key={conversation_id}>
+        <a
+          href={toChat(conversation_id)}
+          aria-current={route.value.at === 'chat' && route.value.conversation === conversation_id ? 'true' : undefined}
+          data-item
+          tabIndex={-1}
+        >
+          <ChatFace dialog={asDialog(to)} />
+          <span class="two">
+            <span>
+              {to.type === 'CHANNEL' && <Icon name="megaphone" small />}
+              <b class="name cut" dir="auto">
+                {to.name || t.unnamed}
+              </b>
+              <time>{brief(at)}</time>
+            </span>
+            <span>
+              <span class="say cut" dir="auto">
+                {t.invitedBy(nameOf(person(by)))}
+              </span>
+            </span>
+          </span>
+        </a>
+      </li>
+    ))}
+  </>
+);

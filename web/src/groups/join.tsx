@@ -1,0 +1,247 @@
+// A chat in which the person is not: what it is, if it is open to all, and the way in. Who
+// was in it a moment ago reads why they are not.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open, type Refused } from '../api/socket.ts';
+import type { GetGroupResponse } from '../api/types.gen.ts';
+import { captionOf } from '../files/content.ts';
+import { Icon } from '../ui/icons.tsx';
+import { wholeGist } from '../messages/preview.ts';
+import { openPerson } from '../profiles/open.tsx';
+import { go, route, toChat, toTribe } from '../route.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { discard, post, type Sending } from '../store/outbox.ts';
+import { saidIn } from '../store/pending-messages.ts';
+import { nameOf, person } from '../store/state.ts';
+import { hear, soon } from '../store/sync.ts';
+import { ahead, t } from '../i18n/all.ts';
+import { invitations } from './invitations.ts';
+import { Portrait } from './header.tsx';
+import { parted } from './presence.ts';
+import { say } from './strings.ts';
+
+export function Outside({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
+  const group = useSignal<GetGroupResponse | undefined>(undefined);
+  const refused = useSignal('');
+  const back = useSignal(0); // When a ban ends. Only the refusal says it.
+  const ask = () =>
+    void call('Groups.Get', { conversation_id, link }).then(
+      (r) => {
+        group.value = r;
+      },
+      (no: Refused) => {
+        group.value = undefined;
+        refused.value = no.passing ? '' : no.code;
+        back.value = Date.parse(/\d{4}-\S+Z/.exec(no.english)?.[0] ?? '') || 0;
+      },
+    );
+  useEffect(
+    () =>
+      hear((event) => {
+        if (event.type === 'JoinRequestEnded') ask();
+      }),
+    [conversation_id, link],
+  );
+  useEffect(() => {
+    group.value = undefined;
+    refused.value = '';
+    if (open.value) ask();
+  }, [conversation_id, link, open.value, parted.value]);
+  useEffect(() => {
+    // It may be a room, which also says so to those who may not enter.
+    const toRoom = () => {
+      if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room'));
+    };
+    if (refused.value === 'not_found')
+      call('Rooms.Get', { conversation_id }).then(toRoom, (no: Refused) => {
+        if (no.code === 'denied') toRoom();
+      });
+  }, [refused.value]);
+  useEffect(() => {
+    // It may be a thread: the notification of a reminder names no more than that and the comment.
+    const here = location.hash;
+    if (refused.value === 'not_found')
+      Promise.all([call('Reminders.List', {}), import('../catchup/quotes.ts')]).then(
+        ([{ reminders }, { toMessage }]) => {
+          const quote = reminders?.find((r) => r.quote?.parent_id && toChat(r.conversation_id!, r.seq) === here)?.quote;
+          if (quote && location.hash === here) location.replace(toMessage(quote));
+        },
+        () => {},
+      );
+  }, [refused.value]);
+  const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
+  const was = parted.value.get(conversation_id);
+  useEffect(() => {
+    if (was?.unsaid) go('#/');
+  }, [was]); // A request that was declined or blocked, or a page.
+  useEffect(() => {
+    // A tribe has a face of its own. Only a link shows a hidden one, so that stays here.
+    const { seq } = route.value as { seq?: number };
+    if (group.value?.type === 'TRIBE' && !link)
+      location.replace(seq ? toTribe(conversation_id, seq) : toTribe(conversation_id));
+  }, [group.value]);
+  const joinable = group.value && !group.value.role;
+  const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
+  const decline = () => {
+    go('#/');
+    void post('Groups.Decline', { conversation_id });
+  };
+  const removed = was?.why === 'removed' || refused.value === 'denied';
+  return (
+    <section class="talk empty">
+      {joinable ? (
+        <div class="card outside">
+          <Portrait dialog={asDialog(group.value!)} says={group.value!.announcement}>
+            {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
+            {invited && (
+              <p class="small">
+                <button class="mention" dir="auto" onClick={() => void openPerson(invited.by!)}>
+                  {t.invitedBy(nameOf(person(invited.by!)))}
+                </button>
+              </p>
+            )}
+            {group.value!.needs_approval ? (
+              <Ask group={group.value!} link={link} done={ask} />
+            ) : (
+              <p class="both">
+                {invited && (
+                  <button class="button" onClick={decline}>
+                    {t.decline}
+                  </button>
+                )}
+                <button class="button main" disabled={!open.value} onClick={join}>
+                  {group.value!.type === 'CHANNEL' ? t.subscribe : t.join}
+                </button>
+              </p>
+            )}
+            <a class="button plain" href="#/">
+              {t.backToChats}
+            </a>
+          </Portrait>
+        </div>
+      ) : (
+        (was || refused.value === 'denied' || refused.value === 'not_found') && (
+          <div class="nothing grow pad">
+            <Icon name="chats" />
+            <h1 dir="auto">
+              {was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? say.deadLink : t.notHere}
+            </h1>
+            <p class="small soft">
+              {removed
+                ? back.value
+                  ? say.comeBack(ahead(back.value))
+                  : t.onlyByAdmin
+                : !was && (link ? say.deadLinkSays : t.notHereSays)}
+            </p>
+            <a class="button" href="#/">
+              {t.backToChats}
+            </a>
+          </div>
+        )
+      )}
+      {saidIn(conversation_id)
+        .filter((s) => s.refused)
+        .map((s) => (
+          <Left key={s.id} sending={s} />
+        ))}
+    </section>
+  );
+}
+
+/** Ask is the way in where a moderator decides. */
+function Ask({
+  group: { conversation_id = 0, type, requested },
+  link,
+  done,
+}: {
+  group: GetGroupResponse;
+  link?: string;
+  done: () => void;
+}) {
+  const text = useSignal('');
+  const question = useSignal('');
+  useEffect(() => {
+    if (type === 'TRIBE')
+      call('Tribes.Get', { conversation_id, link }).then(
+        (r) => {
+          question.value = r.question ?? '';
+        },
+        () => {},
+      );
+  }, [conversation_id, link]);
+  const send = (e: Event) => {
+    e.preventDefault();
+    (requested
+      ? post('Groups.WithdrawRequest', { conversation_id })
+      : post('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })
+    ).then(done, done);
+  };
+  return (
+    <form class="asks" onSubmit={send}>
+      {question.value && !requested && <p dir="auto">{question.value}</p>}
+      {requested ? (
+        <p class="small soft" role="status">
+          {say.requested}
+        </p>
+      ) : (
+        <label class="field tall">
+          <textarea
+            rows={3}
+            maxLength={500}
+            placeholder={say.fewWords}
+            aria-label={say.fewWords}
+            dir="auto"
+            value={text.value}
+            onInput={(e) => {
+              text.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+      )}
+      <p class="both">
+        <button class={`button${requested ? '' : ' main'}`} disabled={!open.value}>
+          {requested ? say.withdraw : say.askToJoin}
+        </button>
+      </p>
+    </form>
+  );
+}
+
+/** Left is a message that was still on its way when the person was removed. */
+function Left({
+  sending: {
+    id,
+    parts,
+    request: { content },
+  },
+}: {
+  sending: Sending<'Messages.Send'>;
+}) {
+  const text = content?.text?.text ?? captionOf(content);
+  return (
+    <div class="card outside left" role="group" aria-label={t.wasNotSent}>
+      <p class="small wrong">{t.wasNotSent}</p>
+      <p dir="auto">{content?.text?.text ?? wholeGist({ content })}</p>
+      <p class="both">
+        {text && (
+          <button class="button" onClick={() => void navigator.clipboard.writeText(text)}>
+            {t.copy}
+          </button>
+        )}
+        <button
+          class="button"
+          onClick={async () => (parts ? (await import('../files/send.ts')).cancel(id) : discard(id))}
+        >
+          {t.discard}
+        </button>
+      </p>
+    </div>
+  );
+}
+
+/** asDialog is what a chat would look like in the list. */
+export const asDialog = ({ conversation_id, name, type, members }: GetGroupResponse): Dialog => ({
+  conversation_id,
+  info: { name, type, members },
+});

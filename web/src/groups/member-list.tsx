@@ -1,0 +1,299 @@
+// The members of a group, or the subscribers of a channel, as far as the person may see them.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/socket.ts';
+import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
+import { assistants } from '../assistant/catalog.ts';
+import { oneStop } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { openMenu, type Item } from '../ui/menu.tsx';
+import { confirm, openSheet } from '../ui/sheet.tsx';
+import { Wait } from '../ui/skeleton.tsx';
+import { isAdmin, may } from '../messages/actions.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import { follow, whetherThere } from '../profiles/presence.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
+import { post } from '../store/outbox.ts';
+import { me, meet, nameOf, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
+import { t } from '../i18n/all.ts';
+import { pause } from '../i18n/search.ts';
+import { inviteTo } from './invite.tsx';
+import { after, joined, ranked } from './members.ts';
+import { usePages } from './pagination.ts';
+import { outranks, rolesOf, type Right } from './rights.ts';
+import { say } from './strings.ts';
+
+const page = 50;
+
+/** In a group of more, nobody is told who is there. */
+const acquainted = 500;
+
+/** From so many members on, the list can be searched. */
+const many = 10;
+
+interface Props {
+  dialog: Dialog;
+  group: GetGroupResponse | undefined;
+}
+
+export function Members({ dialog: d, group }: Props) {
+  const [typed, words] = [useSignal(''), useSignal('')];
+  useEffect(() => {
+    const timer = setTimeout(() => {
+      words.value = typed.value.trim();
+    }, pause);
+    return () => clearTimeout(timer);
+  }, [typed.value]);
+  const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
+  // A short result keeps its room: otherwise the page would shrink, and take the field with it.
+  return (
+    <div style={typed.value ? { minHeight: '100dvh' } : undefined}>
+      {searchable && (
+        <label class="field above">
+          <Icon name="search" small />
+          <input
+            type="search"
+            maxLength={64}
+            placeholder={t.findMember}
+            aria-label={t.findMember}
+            value={typed.value}
+            onInput={(e) => {
+              typed.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+      )}
+      <Listed key={words.value} dialog={d} group={group} words={words.value} />
+    </div>
+  );
+}
+
+/** named returns a page of the members whose names have some words. */
+async function named(conversation_id: number, words: string, from: string) {
+  const { people = [], cursor } = await call('Search.Members', { conversation_id, words, cursor: from });
+  const user_ids = people.map((p) => p.user_id!);
+  const parts = Array.from({ length: Math.ceil(user_ids.length / page) }, (_, i) =>
+    user_ids.slice(i * page, (i + 1) * page),
+  );
+  const replies = await Promise.all(
+    parts.map((some) => call('Groups.GetMembers', { conversation_id, user_ids: some })),
+  );
+  meet(people);
+  return { items: replies.flatMap((r) => r.members ?? []), cursor };
+}
+
+function Listed({ dialog: d, group, words }: Props & { words: string }) {
+  const conversation_id = d.conversation_id!;
+  const channel = d.info?.type === 'CHANNEL';
+  const { items, end, whole } = usePages<GroupMember>(async (cursor) => {
+    if (words) return named(conversation_id, words, cursor);
+    const [staff, { members = [], cursor: next }] = await Promise.all([
+      cursor ? [] : call('Groups.Members', { conversation_id, admins: true }).then((r) => r.members ?? []),
+      call('Groups.Members', { conversation_id, cursor, limit: page }),
+    ]);
+    if (!channel && (d.info?.members ?? 0) <= acquainted)
+      follow(
+        conversation_id,
+        members.map((m) => m.user_id!).filter((id) => id !== me.value),
+      );
+    return { items: joined(staff, members), cursor: next };
+  }, joined);
+  const happens = (event: Event) => {
+    const there = items.value;
+    if (there)
+      items.value = after(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Who joins has not been found.
+  };
+  useEffect(
+    () =>
+      hear((event) => {
+        if (event.type !== 'Connected' && event.conversation === conversation_id) happens(event);
+      }),
+    [conversation_id],
+  );
+  const renew = (id: string) =>
+    void call('Groups.GetMembers', { conversation_id, user_ids: [id] }).then(
+      ({ members = [] }) => {
+        items.value = items.value?.flatMap((m) => (m.user_id === id ? members : m));
+      },
+      () => {},
+    );
+  const people = ranked(items.value ?? []);
+  const absent =
+    d.info?.type === 'GROUP' && may(d, 'invite') && items.value && !words
+      ? assistants().filter((a) => !people.some((m) => m.user_id === a.user_id))
+      : [];
+  return (
+    <>
+      <ul class="card rows people" {...oneStop}>
+        {may(d, 'invite') && !words && (
+          <li>
+            <button
+              class="wide"
+              data-item
+              tabIndex={-1}
+              onClick={() =>
+                openSheet(
+                  inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'),
+                )
+              }
+            >
+              <i class="face add">
+                <Icon name="plus" />
+              </i>
+              {t.invitePeople}
+            </button>
+          </li>
+        )}
+        {absent.length > 0 && (
+          <li>
+            <button
+              class="wide"
+              data-item
+              tabIndex={-1}
+              onClick={async () => openSheet((await import('../assistant/group.tsx')).adding(conversation_id, absent))}
+            >
+              <i class="face add">
+                <Icon name="ask" />
+              </i>
+              {t.addAssistant}
+            </button>
+          </li>
+        )}
+        {!items.value && (words && !open.value ? <li class="soft">{t.offline}</li> : <Wait />)}
+        {words && whole && !people.length && (
+          <li class="soft">
+            <span role="status">{t.nothingFound}</span>
+          </li>
+        )}
+        {people.map((m) => (
+          <One
+            key={m.user_id}
+            group={group}
+            member={m.user_id === me.value ? (group?.me ?? m) : m}
+            happens={happens}
+            renew={() => renew(m.user_id!)}
+          />
+        ))}
+      </ul>
+      {isAdmin(d) && channel && !words && whole && people.length < (d.info?.members ?? 0) && (
+        <p class="small soft below">{t.notAllListed}</p>
+      )}
+      <div ref={end} />
+    </>
+  );
+}
+
+interface Shown {
+  group: GetGroupResponse | undefined;
+  member: GroupMember;
+  happens: (event: Event) => void;
+  renew: () => void;
+}
+
+function One(shown: Shown) {
+  const { group, member: m } = shown;
+  const id = m.user_id!;
+  const p = person(id);
+  const items = [...itemsFor(shown), ...resigning(shown), ...reporting(shown)];
+  const menu = (e: globalThis.Event) => openMenu(e, t.whatToDoWith(nameOf(p)), items);
+  const title = m.title || (m.role === 'OWNER' ? t.owner : m.role === 'ADMIN' && t.admin);
+  const roles = rolesOf(group, m);
+  return (
+    <li onContextMenu={items.length ? menu : undefined}>
+      <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
+        <PersonFace id={id} size={36} presence />
+        <span class="grow cut">
+          <b dir="auto">{nameOf(p)}</b>
+          <br />
+          <span class="small soft">
+            {id === me.value ? t.online : p.assistant ? t.marks.ASSISTANT : whetherThere(p.presence)}
+          </span>
+        </span>
+        <span class="labels">
+          {m.restriction && <span class="chip warn">{say.restricted}</span>}
+          {roles[0] && (
+            <span class="chip" dir="auto" title={roles.map((r) => r.name).join(', ')}>
+              {roles[0].name}
+              {roles.length > 1 && ` +${roles.length - 1}`}
+            </span>
+          )}
+          {title && (
+            <span class="small soft" dir="auto">
+              {title}
+            </span>
+          )}
+        </span>
+      </button>
+      {items.length > 0 && (
+        <button class="icon" tabIndex={-1} aria-label={t.whatToDoWith(nameOf(p))} aria-haspopup="menu" onClick={menu}>
+          <Icon name="more" />
+        </button>
+      )}
+    </li>
+  );
+}
+
+/** Only a tribe has moderators to whom a member can be reported. */
+const reporting = ({ group, member: { user_id } }: Shown): Item[] =>
+  group?.type === 'TRIBE' && user_id !== me.value
+    ? [
+        {
+          icon: 'flag',
+          name: t.report,
+          act: async () =>
+            (await import('../tribes/actions.tsx')).report({ conversation_id: group.conversation_id!, user_id }),
+        },
+      ]
+    : [];
+
+/** resigning lets the person give up what they were given without being asked. */
+function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: Shown): Item[] {
+  if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
+  const conversation_id = group.conversation_id!;
+  const act = async () => {
+    if (roles.length) await post('Groups.AssignRoles', { conversation_id, user_id, take: roles });
+    if (role === 'ADMIN') await post('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
+  };
+  return [
+    {
+      icon: 'down',
+      name: say.resign,
+      act: () => confirm(say.resign, say.resignSays, say.resign, () => void act().then(renew, renew)),
+    },
+  ];
+}
+
+/** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
+function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
+  if (!group || !outranks(group, m)) return [];
+  const conversation_id = group.conversation_id!;
+  const user_id = m.user_id!;
+  const name = nameOf(person(user_id));
+  const human = !isAssistant(user_id);
+  const owner = human && group.role === 'OWNER';
+  const can = (right: Right) => Boolean(group.rights?.includes(right));
+  const sheet = (which: 'askRoles' | 'askRestrict' | 'askBan') => async () =>
+    (await import('./moderation.tsx'))[which](conversation_id, user_id, renew);
+  const appoint = (role: Role) => {
+    happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
+    post('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
+  };
+  const all: (Item | false)[] = [
+    owner &&
+      (m.role === 'ADMIN'
+        ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') }
+        : { icon: 'key', name: t.makeAdmin, act: () => appoint('ADMIN') }),
+    owner && {
+      icon: 'flag',
+      name: t.makeOwner,
+      act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')),
+    },
+    human && can('MANAGE_ROLES') && { icon: 'star', name: say.rolesAndTitle, act: sheet('askRoles') },
+    human && can('RESTRICT') && { icon: 'quiet', name: say.restrict, act: sheet('askRestrict') },
+    can('BAN') && { icon: 'out', name: t.remove, bad: true, act: sheet('askBan') },
+  ];
+  return all.filter((item) => item !== false);
+}

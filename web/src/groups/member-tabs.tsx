@@ -1,0 +1,78 @@
+// Who is in a group, a channel or a tribe, and all that the person's rights let them decide there.
+
+import { useSignal, type Signal } from '@preact/signals';
+import type { GetGroupResponse } from '../api/types.gen.ts';
+import { Lazy } from '../ui/lazy.tsx';
+import { isAdmin } from '../messages/actions.tsx';
+import type { Dialog } from '../store/dialog.ts';
+import { lasting, number, t } from '../i18n/all.ts';
+import { Members } from './member-list.tsx';
+import { Removed } from './removed.tsx';
+import type { Right } from './rights.ts';
+import { Rules } from './rules.tsx';
+import { say } from './strings.ts';
+
+/** Crowd gets its group from useGroup. It begins with the part `first`, if the person has that. */
+export function Crowd({
+  dialog: d,
+  group,
+  first = 'members',
+}: {
+  dialog: Dialog;
+  group: Signal<GetGroupResponse | undefined>;
+  first?: string;
+}) {
+  const chosen = useSignal(first);
+  const now = group.value;
+  const can = (right: Right) => now?.rights?.includes(right);
+  const channel = d.info?.type === 'CHANNEL';
+  const parts = Object.entries({
+    members: channel ? (isAdmin(d) ? t.subscribersTitle : t.admins) : t.membersTitle,
+    requests:
+      can('APPROVE') &&
+      (now?.requests || now?.join_rule === 'BY_REQUEST' || chosen.value === 'requests') &&
+      say.parts.requests,
+    links: (can('INVITE') || can('APPROVE')) && say.parts.links,
+    roles: can('MANAGE_ROLES') && say.parts.roles,
+    rules: can('CHANGE_SETTINGS') && (now?.type === 'TRIBE' ? say.parts.permissions : t.rules),
+    removed: can('BAN') && t.removedTitle,
+    log: can('SEE_LOG') && say.parts.log,
+  }).filter(([, name]) => name);
+  const part = parts.some(([p]) => p === chosen.value) ? chosen.value : 'members';
+  return (
+    <>
+      {parts.length === 1 ? (
+        <h2>{parts[0]![1]}</h2>
+      ) : (
+        <div class="tabs parts" role="group" aria-label={t.whatToShow}>
+          {parts.map(([p, name]) => (
+            <button
+              key={p}
+              aria-pressed={part === p}
+              onClick={() => {
+                chosen.value = p;
+              }}
+            >
+              {name}
+              {p === 'requests' && now?.requests ? <span class="badge">{number(now.requests)}</span> : null}
+            </button>
+          ))}
+        </div>
+      )}
+      {part === 'members' && <Members dialog={d} group={now} />}
+      {part === 'members' && now?.originals_kept_ms ? (
+        <p class="small soft below">{say.originals(lasting(now.originals_kept_ms / 1000))}</p>
+      ) : null}
+      {part === 'requests' && (
+        <Lazy load={() => import('./requests.tsx')} what="JoinRequests" props={{ group: now! }} />
+      )}
+      {part === 'links' && <Lazy load={() => import('./invite-links.tsx')} what="InviteLinks" props={{ group: now! }} />}
+      {part === 'roles' && <Lazy load={() => import('./roles.tsx')} what="CustomRoles" props={{ group: now! }} />}
+      {part === 'rules' && <Rules dialog={d} group={group} />}
+      {part === 'removed' && <Removed conversation={d.conversation_id!} />}
+      {part === 'log' && (
+        <Lazy load={() => import('./admin-log.tsx')} what="AdminLog" props={{ conversation: d.conversation_id! }} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,232 @@
+// What a moderator decides about one person: their roles and title, a restriction, a ban. Each sheet asks the
+// server how things are, so it can be opened from anywhere. `done` is called when the server has agreed.
+
+import { useSignal, type Signal } from '@preact/signals';
+import { call } from '../api/socket.ts';
+import type { CustomRole, GetGroupResponse, GroupMember } from '../api/types.gen.ts';
+import { Choice, Switch } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { post, refusal } from '../store/outbox.ts';
+import { nameOf, person } from '../store/state.ts';
+import { serverNow } from '../store/time.ts';
+import { ahead, lasting, list, t } from '../i18n/all.ts';
+import { meant, ordinary, type Right } from './rights.ts';
+import { say } from './strings.ts';
+
+interface Props {
+  group: GetGroupResponse;
+  member: GroupMember;
+  done?: () => void;
+}
+
+export const named = (rights: readonly string[]) =>
+  list(
+    rights.map((r) => say.rights[r as Right] ?? r),
+    'unit',
+  );
+export const summary = ({ allows, denies }: CustomRole) =>
+  [allows?.length && say.allows(named(allows)), denies?.length && say.denies(named(denies))]
+    .filter(Boolean)
+    .join(' · ') || say.onlyName;
+
+const opening =
+  (What: (props: Props) => preact.JSX.Element) =>
+  async (conversation_id: number, user_id: string, done?: () => void) => {
+    try {
+      const [group, { members }] = await Promise.all([
+        call('Groups.Get', { conversation_id }),
+        call('Groups.GetMembers', { conversation_id, user_ids: [user_id] }),
+      ]);
+      openSheet(() => <What group={group} member={members?.[0] ?? { user_id }} done={done} />);
+    } catch (no) {
+      refusal.value = (no as Error).message;
+    }
+  };
+
+export const askRoles = opening(Roles);
+export const askRestrict = opening(Restrict);
+export const askBan = opening(Ban);
+
+function Roles({ group, member: { user_id = '', title: was = '', roles = [], lapsed_roles = [] }, done }: Props) {
+  const conversation_id = group.conversation_id!;
+  const had = [...roles, ...lapsed_roles];
+  const has = useSignal(had);
+  const title = useSignal(was);
+  const save = (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    const [give, take] = [has.value.filter((id) => !had.includes(id)), had.filter((id) => !has.value.includes(id))];
+    if (give.length || take.length)
+      post('Groups.AssignRoles', { conversation_id, user_id, give, take }).then(done, () => {});
+    if (title.value !== was)
+      post('Groups.SetTitle', { conversation_id, user_id, title: title.value }).then(done, () => {});
+  };
+  return (
+    <Sheet title={nameOf(person(user_id))}>
+      <form id="roles" class="form scroll" onSubmit={save}>
+        <label class="field">
+          <input
+            maxLength={16}
+            placeholder={say.title}
+            aria-label={say.title}
+            dir="auto"
+            value={title.value}
+            onInput={(e) => {
+              title.value = e.currentTarget.value;
+            }}
+          />
+        </label>
+        {group.roles ? (
+          <ul class="rows">
+            {group.roles.map(({ id = 0, ...role }) => (
+              <Switch
+                key={id}
+                name={role.name!}
+                hint={lapsed_roles.includes(id) ? say.lapsed : summary(role)}
+                on={has.value.includes(id)}
+                set={(on) => {
+                  has.value = on ? [...has.value, id] : has.value.filter((r) => r !== id);
+                }}
+              />
+            ))}
+          </ul>
+        ) : (
+          <p class="small soft">{say.noRoles}</p>
+        )}
+      </form>
+      <footer class="ends">
+        <button form="roles" class="button main">
+          {t.save}
+        </button>
+      </footer>
+    </Sheet>
+  );
+}
+
+function Restrict({ group, member: { user_id = '', restriction }, done }: Props) {
+  const rights = meant(ordinary, group);
+  const denies = useSignal<readonly string[]>(restriction?.denies ?? rights);
+  const seconds = useSignal(restriction ? (restriction.until ? kept : 0) : hour);
+  const send = (denied: readonly string[]) => () => {
+    closeSheet();
+    post('Groups.Restrict', {
+      conversation_id: group.conversation_id!,
+      user_id,
+      denies: denied as Right[],
+      until: seconds.value === kept ? restriction?.until : after(seconds.value),
+    }).then(done, () => {});
+  };
+  const muted = rights.every((r) => denies.value.includes(r));
+  return (
+    <Sheet title={say.restrictAsk(nameOf(person(user_id)))}>
+      <div class="form scroll">
+        <p class="small soft">{say.restrictSays}</p>
+        <ul class="rows">
+          <HowLong seconds={seconds} until={restriction?.until} />
+          <Switch
+            name={say.mute}
+            on={muted}
+            set={(on) => {
+              denies.value = on ? [...new Set([...denies.value, ...rights])] : [];
+            }}
+          />
+        </ul>
+        {!muted && (
+          <>
+            <h3>{say.canStill}</h3>
+            <ul class="rows">
+              {rights.map((right) => (
+                <Switch
+                  key={right}
+                  name={say.rights[right]}
+                  on={!denies.value.includes(right)}
+                  set={(on) => {
+                    denies.value = on ? denies.value.filter((r) => r !== right) : [...denies.value, right];
+                  }}
+                />
+              ))}
+            </ul>
+          </>
+        )}
+      </div>
+      <footer class="ends">
+        {restriction && (
+          <button class="button" onClick={send([])}>
+            {say.lift}
+          </button>
+        )}
+        <button class="button bad" disabled={!denies.value.length} onClick={send(denies.value)}>
+          {say.restrict}
+        </button>
+      </footer>
+    </Sheet>
+  );
+}
+
+/** Ban also works for somebody who has left, or has only asked to join. */
+function Ban({ group, member: { user_id = '' }, done }: Props) {
+  const seconds = useSignal(0);
+  const purge = useSignal(false);
+  const ban = () => {
+    closeSheet();
+    post('Groups.Remove', {
+      conversation_id: group.conversation_id!,
+      user_id,
+      until: after(seconds.value),
+      delete_messages: purge.value,
+    }).then(done, () => {});
+  };
+  return (
+    <Sheet title={t.removeAsk(nameOf(person(user_id)))}>
+      <div class="form scroll">
+        <p class="soft">
+          {group.type === 'TRIBE' ? say.banSays : t.removeSays}{' '}
+          {seconds.value ? say.backAfter(lasting(seconds.value)) : say.backIfAllowed}
+        </p>
+        <ul class="rows">
+          <HowLong seconds={seconds} />
+          {group.rights?.includes('DELETE_MESSAGES') && (
+            <Switch
+              name={say.deleteAll}
+              on={purge.value}
+              set={(on) => {
+                purge.value = on;
+              }}
+            />
+          )}
+        </ul>
+      </div>
+      <footer class="ends">
+        <button class="button" onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button class="button bad" autofocus onClick={ban}>
+          {t.remove}
+        </button>
+      </footer>
+    </Sheet>
+  );
+}
+
+const hour = 3600;
+const kept = -1; // The time that a restriction has already.
+export const spans = [hour, 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
+export const after = (seconds: number) => seconds && Math.round(serverNow()) + seconds * 1000;
+
+function HowLong({ seconds, until }: { seconds: Signal<number>; until?: number }) {
+  const among = [
+    ...(until ? [[kept, say.until(ahead(until))] as const] : []),
+    ...spans.map((s) => [s, lasting(s)] as const),
+    [0, say.forEver] as const,
+  ];
+  return (
+    <Choice
+      name={say.howLong}
+      now={seconds.value}
+      among={among}
+      set={(to) => {
+        seconds.value = to;
+      }}
+    />
+  );
+}

@@ -1,0 +1,174 @@
+// Chooses people: those whom one knows, and who is found by a username.
+
+import { useSignal, type Signal } from '@preact/signals';
+import type { ComponentChildren, ComponentType } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/socket.ts';
+import { oneStop, toList } from '../ui/keyboard.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { openSheet, Sheet } from '../ui/sheet.tsx';
+import { me, nameOf, person, type Person } from '../store/state.ts';
+import { t } from '../i18n/all.ts';
+import { hasAll, pause, wordsOf } from '../i18n/search.ts';
+import { acquaintances, meetPeople } from './acquaintances.ts';
+
+interface Picked {
+  chosen: Signal<readonly string[]>;
+  sought: Signal<string>;
+  hint: string;
+  done: () => void;
+  without?: readonly string[];
+  one?: boolean;
+  children?: ComponentChildren;
+}
+
+interface Picking {
+  title: string;
+  action: string; // What happens to whom is chosen.
+  done: (ids: readonly string[]) => void;
+  without?: readonly string[];
+  back?: ComponentType; // The sheet from which the person came.
+  one?: boolean; // Only one person can be chosen.
+}
+
+/** picking returns a sheet in which people are chosen for something. */
+export const picking =
+  ({ title, action, done, without, back, one }: Picking) =>
+  () => {
+    const chosen = useSignal<readonly string[]>([]);
+    const sought = useSignal('');
+    const end = () => {
+      if (chosen.value.length) done(chosen.value);
+    };
+    return (
+      <Sheet title={title}>
+        <Pick chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
+        <footer class="ends">
+          {back && (
+            <button class="button" onClick={() => openSheet(back)}>
+              {t.back}
+            </button>
+          )}
+          <button class="button main" disabled={!chosen.value.length} onClick={end}>
+            {action}
+          </button>
+        </footer>
+      </Sheet>
+    );
+  };
+
+/** Pick shows children instead of people, if there are any. */
+export function Pick({ chosen, sought, hint, done, without = [], one, children }: Picked) {
+  useEffect(() => void meetPeople(), []);
+  const found = useFound(sought.value);
+  const words = wordsOf(sought.value);
+  const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
+  const known = acquaintances.value.filter((id) => matches(person(id)));
+  const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
+  const toggle = (id: string) => {
+    chosen.value = chosen.value.includes(id)
+      ? chosen.value.filter((c) => c !== id)
+      : [...(one ? [] : chosen.value), id];
+  };
+  const keys = (e: KeyboardEvent) => {
+    toList(e);
+    if (e.key !== 'Enter' || e.isComposing) return; // Enter is for the first one who was found or, with nothing written, for whoever is chosen.
+    e.preventDefault();
+    if (children || (!words.length && chosen.value.length)) return done();
+    if (!words.length || !shown[0]) return;
+    toggle(shown[0]);
+    sought.value = '';
+  };
+  return (
+    <>
+      <div class="find">
+        <label class="field">
+          <Icon name="search" small />
+          <input
+            type="search"
+            autofocus
+            placeholder={hint}
+            aria-label={hint}
+            value={sought.value}
+            onInput={(e) => {
+              sought.value = e.currentTarget.value;
+            }}
+            onKeyDown={keys}
+          />
+        </label>
+      </div>
+      {chosen.value.length > 0 && (
+        <ul class="chosen">
+          {chosen.value.map((id) => (
+            <li key={id}>
+              <button
+                type="button"
+                class="chip on"
+                aria-label={t.without(nameOf(person(id)))}
+                onClick={() => toggle(id)}
+              >
+                <span class="cut" dir="auto">
+                  {nameOf(person(id))}
+                </span>
+                <Icon name="x" small />
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      {children || (
+        <ul class="rows people scroll" aria-label={t.people} {...oneStop}>
+          {shown.map((id) => (
+            <One key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+          ))}
+          {!shown.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
+        </ul>
+      )}
+    </>
+  );
+}
+
+function One({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
+  const p = person(id);
+  return (
+    <li>
+      <label>
+        <PersonFace id={id} size={36} presence />
+        <span class="grow cut">
+          <b dir="auto">{nameOf(p)}</b>
+          {p.username && <span class="small soft"> @{p.username}</span>}
+        </span>
+        <input type="checkbox" class="sr" data-item tabIndex={-1} checked={on} onChange={() => toggle(id)} />
+        <i class="tick many">{on && <Icon name="check" small />}</i>
+      </label>
+    </li>
+  );
+}
+
+/** useFound finds who has a username, or an id of the app that Kith belongs to. */
+function useFound(sought: string): readonly string[] {
+  const found = useSignal<readonly string[]>([]);
+  useEffect(() => {
+    const name = sought.trim().replace(/^@/, '');
+    found.value = [];
+    if (!name || /[\s:]/.test(name)) return;
+    let late = false;
+    const timer = setTimeout(async () => {
+      const [named, there] = await Promise.allSettled([
+        call('Profiles.Find', { username: name }),
+        call('People.Get', { user_ids: [name] }),
+      ]);
+      const ids = [
+        named.status === 'fulfilled' && named.value.user_id,
+        ...(there.status === 'fulfilled' ? (there.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
+      ];
+      if (!late) found.value = ids.filter((id) => typeof id === 'string');
+    }, pause);
+    return () => {
+      late = true;
+      clearTimeout(timer);
+    };
+  }, [sought]);
+  return found.value;
+}

@@ -1,0 +1,74 @@
+// What an open chat shows of who is in it: how many of a small group are there now, and why
+// the person is not in it any more.
+
+import { signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open } from '../api/socket.ts';
+import { titleOf } from '../dialogs/list.tsx';
+import { follow } from '../profiles/presence.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { each } from '../store/per-conversation.ts';
+import { dialog, me, person } from '../store/state.ts';
+import { hear } from '../store/sync.ts';
+import { t } from '../i18n/index.ts';
+
+/** Of a group of so many, everybody's presence is known. */
+const few = 50;
+const others = each<readonly string[]>([]);
+
+/** useThere keeps howMany up to date while a chat is open. */
+export function useThere(d: Dialog) {
+  useEffect(() => {
+    const timer = setTimeout(() => void lookAround(d).catch(() => {}), 300); // Not while somebody leafs through the chats.
+    return () => clearTimeout(timer);
+  }, [d.conversation_id, d.info?.members, open.value]);
+}
+
+async function lookAround({ conversation_id = 0, info }: Dialog) {
+  if (info?.type !== 'GROUP' || (info.members ?? 0) > few) return;
+  const there = others(conversation_id);
+  if (there.value.length + 1 !== info.members) {
+    const { members = [] } = await call('Groups.Members', { conversation_id, limit: few });
+    there.value = members.map((m) => m.user_id!).filter((id) => id !== me.value);
+  }
+  follow(conversation_id, there.value);
+}
+
+/** howMany says how many people are in a group or channel and, if it is known, how many are there now. */
+export function howMany(d: Dialog): string {
+  const members = d.info?.members ?? 0;
+  if (d.info?.type === 'CHANNEL') return t.subscribers(members);
+  if (d.info?.page_of)
+    return t.followers(d.info.role === 'OWNER' ? members - 1 : (person(d.info.page_of).followers ?? 0));
+  const there = others(d.conversation_id!).value.filter((id) => person(id).presence?.online).length;
+  return there ? t.membersThere(members, there + 1) : t.members(members); // The person on this page is there, too.
+}
+
+/** Parted is why the person is no longer in a chat in which they were. */
+export interface Parted {
+  name: string;
+  why: 'removed' | 'dissolved' | 'left';
+  unsaid: boolean;
+}
+export const parted = signal<ReadonlyMap<number, Parted>>(new Map());
+
+function part(conversation: number, why: Parted['why']) {
+  const d = dialog(conversation);
+  if (d && !parted.value.has(conversation))
+    parted.value = new Map(parted.value).set(conversation, {
+      name: titleOf(d),
+      why,
+      unsaid: Boolean(d.peer || d.info?.page_of),
+    });
+}
+
+hear((event) => {
+  const { conversation = 0 } = event;
+  if (event.type === 'MemberRemoved' && event.body.user_id === me.value) part(conversation, 'removed');
+  if (event.type === 'GroupDissolved') part(conversation, 'dissolved');
+  if (event.type === 'DialogLeft') part(event.body.conversation_id!, 'left');
+  if (event.type === 'DialogJoined') {
+    const rest = new Map(parted.value);
+    if (rest.delete(event.body.conversation_id!)) parted.value = rest;
+  }
+});

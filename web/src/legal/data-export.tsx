@@ -1,0 +1,191 @@
+// The copy of everything that the server has about the person: they ask for it, wait, and download
+// it. On their other devices they can stop it.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
+import { knock } from '../api/http.ts';
+import { open } from '../api/socket.ts';
+import { random, session } from '../api/session.ts';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
+import { answer, copy } from '../profiles/export-state.ts';
+import { post, refusal } from '../store/outbox.ts';
+import { bytes, language, moment, t } from '../i18n/all.ts';
+import { Leaving } from './delete-account.tsx';
+import { say } from './strings.ts';
+
+const stop = () => copy.does('Accounts.StopExport', {});
+
+const settle = () => {
+  answer();
+  closeSheet();
+};
+
+/** askedElsewhere warns of a copy that another device has asked for. */
+export const askedElsewhere = ({ from }: ExportTimes) =>
+  openSheet(() => (
+    <Sheet title={say.copyAsked}>
+      <p class="soft pad">{say.copyAskedSays(moment(from!))}</p>
+      <footer class="ends">
+        <button class="button" onClick={settle}>
+          {say.itWasMe}
+        </button>
+        <button class="button bad" onClick={() => void stop().then(signOutOthers, () => {})}>
+          {say.notMe}
+        </button>
+      </footer>
+    </Sheet>
+  ));
+
+const signOutOthers = () =>
+  confirm(
+    say.copyStopped,
+    say.copyStoppedSays,
+    t.signOutOthers,
+    () => void post('Devices.SignOut', { all_others: true }).catch(() => {}),
+  );
+
+export const takenByOperator = (at: number) =>
+  openSheet(() => (
+    <Sheet title={say.copyTaken}>
+      <p class="soft pad">{say.copyTakenSays(moment(at))}</p>
+      <footer class="ends">
+        <button class="button" onClick={settle}>
+          {t.understood}
+        </button>
+      </footer>
+    </Sheet>
+  ));
+
+/** download brings the copy into a file. It says how much has arrived. */
+async function download(arrived: (size: number) => void) {
+  const answer = await fetch('/v1/export', {
+    headers: { Authorization: `Bearer ${session()?.token}`, 'Accept-Language': language.value },
+  });
+  if (!answer.ok) throw new Error(((await answer.json()) as { detail?: string }).detail);
+  let size = 0;
+  const counted = answer.body!.pipeThrough(
+    new TransformStream<Uint8Array, Uint8Array>({
+      transform(part, to) {
+        arrived((size += part.length));
+        to.enqueue(part);
+      },
+    }),
+  );
+  const url = URL.createObjectURL(await new Response(counted).blob());
+  Object.assign(document.createElement('a'), {
+    href: url,
+    download: `kith-${new Date().toISOString().slice(0, 10)}.zip`,
+  }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60_000); // By then the browser has it.
+}
+
+/** No timer of a browser takes longer. */
+const longest = 2 ** 31 - 1;
+
+/** Copy is a card with what can be done next. */
+export const Copy = () => (
+  <Card
+    now={copy.value}
+    online={open.value}
+    refresh={copy.refresh}
+    does={(method) => void copy.does(method, {}).then(copy.refresh, () => {})}
+    fails={(why) => {
+      refusal.value = why;
+    }}
+  />
+);
+
+/** CopyByDoor is the same for people who may not open a socket. Their rights do not depend on that. */
+export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
+  const now = useSignal<GetExportResponse | undefined>(undefined);
+  const failed = (no: Error) => fails(no.message || t.notLoadedWhy);
+  const refresh = () =>
+    void knock('Accounts.GetExport', {}).then((reply) => {
+      now.value = reply;
+    }, failed);
+  useEffect(refresh, []);
+  return (
+    now.value && (
+      <Card
+        now={now.value}
+        online
+        refresh={refresh}
+        does={(method) => void knock(method, { request_id: random() }).then(refresh, failed)}
+        fails={fails}
+      />
+    )
+  );
+}
+
+interface Props {
+  now: GetExportResponse;
+  online: boolean;
+  refresh(): void;
+  does(method: 'Accounts.Export' | 'Accounts.StopExport'): void;
+  fails(why: string): void;
+}
+
+function Card({ now: { times, next_allowed_at: again }, online, refresh, does, fails }: Props) {
+  const arrived = useSignal(-1);
+  const ready = times && times.from! <= Date.now();
+  const wait = times && !ready ? times.from! - Date.now() : 0;
+  useEffect(() => {
+    if (!wait) return;
+    const timer = setTimeout(refresh, Math.min(wait + 500, longest));
+    return () => clearTimeout(timer);
+  }, [times?.from, ready]);
+  const save = () => {
+    arrived.value = 0;
+    download((size) => {
+      arrived.value = size;
+    })
+      .catch((e: Error) => fails(e.message || say.copyBroken))
+      .finally(() => {
+        arrived.value = -1;
+      });
+  };
+  return (
+    <section class="card data" aria-label={say.yourData}>
+      <h2>{say.yourData}</h2>
+      <p class="small soft" aria-live="polite">
+        {arrived.value >= 0
+          ? say.copyArrives(bytes(arrived.value))
+          : ready
+            ? say.copyReady(moment(times.until!))
+            : times
+              ? say.copyWaits(moment(times.from!))
+              : again
+                ? say.copyAgain(moment(again))
+                : say.yourDataSays}
+      </p>
+      <div>
+        {ready ? (
+          <button class="button little main" disabled={!online || arrived.value >= 0} onClick={save}>
+            <Icon name="take" small />
+            {say.download}
+          </button>
+        ) : (
+          !times && (
+            <button class="button little" disabled={!online || Boolean(again)} onClick={() => does('Accounts.Export')}>
+              <Icon name="take" small />
+              {say.getCopy}
+            </button>
+          )
+        )}
+        {times && arrived.value < 0 && (
+          <button class="button little" onClick={() => does('Accounts.StopExport')}>
+            {say.stopCopy}
+          </button>
+        )}
+        <button
+          class="button little bad"
+          onClick={() => void import('../accounts/credentials.ts').then((m) => m.confirmed(() => openSheet(Leaving)))}
+        >
+          {say.deleteAccount}
+        </button>
+      </div>
+    </section>
+  );
+}

@@ -1,0 +1,107 @@
+// Deleting one's account. The person reads what goes and what stays, and types their user id.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { dropCookie, knock } from '../api/http.ts';
+import { call, hangUp, open, type Refused } from '../api/socket.ts';
+import { forget } from '../api/session.ts';
+import type { DeletionPolicyResponse } from '../api/types.gen.ts';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { deleted } from '../profiles/close-codes.ts';
+import { endPush } from '../push/entry.ts';
+import { erase } from '../store/persist.ts';
+import { me } from '../store/state.ts';
+import { lasting, t } from '../i18n/all.ts';
+import { say } from './strings.ts';
+
+/** leave removes the person from this device, too. The quiet page that follows has nothing of them. */
+async function leave() {
+  hangUp();
+  await endPush();
+  await dropCookie();
+  forget();
+  await erase();
+  location.replace(location.pathname + deleted);
+  location.reload();
+}
+
+/** A suspended person has no socket. Others use it, so that the reply comes before the server closes it. */
+const ask = () => (open.value ? call : knock);
+
+export function Leaving() {
+  const means = useSignal<DeletionPolicyResponse | undefined>(undefined);
+  const typed = useSignal('');
+  const refused = useSignal('');
+  const busy = useSignal(false);
+  useEffect(() => {
+    ask()('Accounts.DeletionPolicy', {}).then(
+      (m) => {
+        means.value = m;
+      },
+      (no: Refused) => {
+        refused.value = no.message || t.notLoadedWhy;
+      },
+    );
+  }, []);
+  const { messages, seconds = 0 } = means.value ?? {};
+  const go = (e: Event) => {
+    e.preventDefault();
+    busy.value = true;
+    ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
+      .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a delay, the server says next what the person can do.
+      .catch((no: Refused) => {
+        refused.value = no.message || t.notLoadedWhy;
+        busy.value = false;
+      });
+  };
+  return (
+    <Sheet title={say.deleteAccount}>
+      <form class="form" onSubmit={go}>
+        <ul class="hidden small">
+          {[...say.goes, ...(messages ? [say.messagesGo] : [])].map((what) => (
+            <li key={what}>
+              <Icon name="bin" small />
+              {what}
+            </li>
+          ))}
+          {[...(messages ? [] : [say.messagesStay]), ...say.stays].map((what) => (
+            <li key={what} class="soft">
+              <Icon name="check" small />
+              {what}
+            </li>
+          ))}
+        </ul>
+        <p class="small">{seconds ? say.backFor(lasting(seconds)) : say.noWayBack}</p>
+        <p class="small soft" id="own-id">
+          {say.typeYourId(me.value)}
+        </p>
+        <label class="field">
+          <input
+            type="text"
+            aria-labelledby="own-id"
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            value={typed.value}
+            onInput={(e) => {
+              typed.value = e.currentTarget.value;
+              refused.value = '';
+            }}
+          />
+        </label>
+        <p class="small wrong" role="alert">
+          {refused.value}
+        </p>
+        <footer class="ends">
+          <button type="button" class="button" onClick={closeSheet}>
+            {t.cancel}
+          </button>
+          <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>
+            {say.deleteAccount}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+}

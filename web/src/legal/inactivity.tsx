@@ -1,0 +1,52 @@
+// What becomes of the account if its owner no longer comes.
+
+import { Choice, Rows } from '../ui/rows.tsx';
+import { mine } from '../store/resource.ts';
+import { lasting, months } from '../i18n/all.ts';
+import { say } from './strings.ts';
+
+/** How many days the months that can be chosen have. */
+const choices = [
+  [30, 1],
+  [91, 3],
+  [183, 6],
+  [365, 12],
+  [548, 18],
+  [730, 24],
+] as const;
+
+interface Account {
+  idle_days?: number;
+  default_idle_days?: number;
+}
+
+const account = mine<Account | undefined>({
+  key: 'account',
+  first: undefined,
+  events: [],
+  ask: (call) => call('Accounts.Get', {}),
+  after: (there, { method, request }) =>
+    there && method === 'Accounts.SetIdleDays'
+      ? { ...there, idle_days: request.days || there.default_idle_days }
+      : there,
+});
+
+export function Idle() {
+  if (!account.value) return null;
+  const { idle_days: now = 0, default_idle_days: usual = 0 } = account.value;
+  const usually = choices.some(([days]) => days === usual)
+    ? []
+    : [[usual, usual ? lasting(usual * 86_400) : say.idleNever] as const];
+  const among = [...choices.map(([days, n]) => [days, months(n)] as const), ...usually];
+  return (
+    <Rows>
+      <Choice
+        name={say.idle}
+        hint={say.idleSays}
+        now={now}
+        among={among}
+        set={(days) => void account.does('Accounts.SetIdleDays', { days }).catch(() => {})}
+      />
+    </Rows>
+  );
+}

@@ -1,0 +1,224 @@
+// What somebody has to do before they can use this server. Nothing of it needs a socket.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { knock } from '../api/http.ts';
+import type { Refused } from '../api/socket.ts';
+import { random } from '../api/session.ts';
+import type { GetTermsResponse } from '../api/types.gen.ts';
+import { signOut } from '../profiles/storage.tsx';
+import { language, moment, t } from '../i18n/all.ts';
+import { CopyByDoor } from './data-export.tsx';
+import { Accept } from './terms.tsx';
+import { say } from './strings.ts';
+
+/** Each step has what its page shows. */
+type Step =
+  | { is: 'BE_REINSTATED'; reason: string; runBy: string }
+  | { is: 'DECLARE_AGE'; country: boolean }
+  | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number; runBy: string }
+  | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse }
+  | { is: 'HAVE_GUARDIAN'; code: string; until: number }
+  | { is: 'KEEP_ACCOUNT'; until: number };
+
+/** next is what is to be done now; undefined: nothing is left. */
+async function next(): Promise<Step | undefined> {
+  const {
+    requirements: [is] = [],
+    account_ends_at = 0,
+    suspended_for = '',
+    run_by: runBy = '',
+  } = await knock('Devices.Requirements', {});
+  switch (is) {
+    case 'BE_REINSTATED':
+      return { is, runBy, reason: suspended_for };
+    case 'KEEP_ACCOUNT':
+      return { is, until: account_ends_at };
+    case 'DECLARE_AGE':
+      return { is, country: Boolean((await knock('Ages.Get', {})).country_asked) };
+    case 'HAVE_AGE_CHECKED':
+      return { is, runBy, until: (await knock('Ages.Get', {})).frozen_until ?? 0 };
+    case 'BE_OLDER':
+      return { is, runBy, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
+    case 'ACCEPT_TERMS':
+      return { is, terms: await knock('Terms.Get', { language: language.value }) };
+    case 'HAVE_GUARDIAN': {
+      const { code = '', expires_at = 0 } = await knock('Guardians.Invite', { request_id: random() });
+      return { is, code, until: expires_at };
+    }
+    default:
+      return undefined;
+  }
+}
+
+export function Required() {
+  const now = useSignal<Step | undefined>(undefined);
+  const refused = useSignal('');
+  const go = (act: Promise<unknown>) => {
+    refused.value = '';
+    act
+      .then(next)
+      .then((step) => {
+        if (step) now.value = step;
+        else location.reload();
+      })
+      .catch((no: Refused) => {
+        refused.value = no.message || t.notLoadedWhy;
+      });
+  };
+  useEffect(() => go(Promise.resolve()), []);
+  const step = now.value;
+  const runBy = step && 'runBy' in step && step.runBy && (
+    <p class="soft">
+      {say.runBy} <bdi>{step.runBy}</bdi>
+    </p>
+  );
+  const again = (
+    <button class="button main" onClick={() => go(Promise.resolve())}>
+      {say.lookAgain}
+    </button>
+  );
+  return (
+    <>
+      {step?.is === 'BE_REINSTATED' && (
+        <>
+          <h1>{say.suspended}</h1>
+          <p class="soft" dir="auto">
+            {step.reason}
+          </p>
+          {runBy}
+          {again}
+        </>
+      )}
+      {step?.is === 'KEEP_ACCOUNT' && (
+        <>
+          <h1>{say.accountEnds}</h1>
+          <p class="soft">{say.accountEndsSays(moment(step.until))}</p>
+          <button
+            class="button main"
+            onClick={() => go(knock('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}
+          >
+            {say.keepAccount}
+          </button>
+        </>
+      )}
+      {step?.is === 'DECLARE_AGE' && (
+        <Age
+          country={step.country}
+          declare={(birth_date, country) =>
+            go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))
+          }
+        />
+      )}
+      {step?.is === 'HAVE_AGE_CHECKED' && (
+        <>
+          <h1>{say.frozen}</h1>
+          <p class="soft">{say.frozenSays(moment(step.until))}</p>
+          {runBy}
+          {again}
+        </>
+      )}
+      {step?.is === 'BE_OLDER' && (
+        <>
+          <h1>{say.tooYoung}</h1>
+          <p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p>
+          {runBy}
+        </>
+      )}
+      {step?.is === 'ACCEPT_TERMS' && (
+        <Accept
+          terms={step.terms}
+          accept={() =>
+            go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))
+          }
+        />
+      )}
+      {step?.is === 'HAVE_GUARDIAN' && (
+        <>
+          <h1>{say.needGuardian}</h1>
+          <p class="soft">{say.needGuardianSays}</p>
+          <p class="code" aria-live="polite">
+            {step.code}
+          </p>
+          <p class="small soft">{say.codeUntil(moment(step.until))}</p>
+          <button class="button main" onClick={() => location.reload()}>
+            {say.wasAllowed}
+          </button>
+          <button
+            class="button plain"
+            onClick={() => go(knock('Guardians.Invite', { request_id: random(), renew: true }))}
+          >
+            {say.newCode}
+          </button>
+        </>
+      )}
+      {step && step.is !== 'KEEP_ACCOUNT' && (
+        <CopyByDoor
+          fails={(why) => {
+            refused.value = why;
+          }}
+        />
+      )}
+      <p class="small wrong" role="alert">
+        {refused.value}
+      </p>
+      <button class="button plain" onClick={signOut}>
+        {t.signOut}
+      </button>
+    </>
+  );
+}
+
+/** countries returns the codes and names of all that the browser knows. */
+function countries() {
+  const names = new Intl.DisplayNames(language.value, { type: 'region', fallback: 'none' });
+  const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
+  return letters
+    .flatMap((a) => letters.map((b) => a + b))
+    .filter(
+      (code) =>
+        names.of(code) && new Intl.Locale(`und-${code}`).region === code && !/^(EU|EZ|UN|QO|X[AB]|ZZ)$/.test(code),
+    ) // Not former ones, and not groups.
+    .map((code) => [code, names.of(code)!] as const)
+    .sort((a, b) => a[1].localeCompare(b[1], language.value));
+}
+
+function Age({ country, declare }: { country: boolean; declare: (birth: string, country: string) => void }) {
+  const send = (e: Event) => {
+    e.preventDefault();
+    const form = new FormData(e.currentTarget as HTMLFormElement);
+    declare(form.get('born') as string, (form.get('country') as string | null) ?? '');
+  };
+  return (
+    <>
+      <h1>{say.whenBorn}</h1>
+      <p class="soft">{country ? say.onlyAgeGroupNoCountry : say.onlyAgeGroup}</p>
+      <form onSubmit={send}>
+        <label class="field">
+          <input
+            type="date"
+            name="born"
+            required
+            autofocus
+            autocomplete="bday"
+            max={new Date().toISOString().slice(0, 10)}
+            aria-label={say.birthDate}
+          />
+        </label>
+        {country && (
+          <label class="field">
+            <select name="country" required autocomplete="country" aria-label={say.whereYouLive}>
+              <option value="">{say.whereYouLive}</option>
+              {countries().map(([code, name]) => (
+                <option key={code} value={code}>
+                  {name}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+        <button class="button main">{t.continue}</button>
+      </form>
+    </>
+  );
+}

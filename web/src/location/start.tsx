@@ -1,0 +1,126 @@
+// The person sends where they are, or begins to share it. The browser is asked only after a press, and after their consent.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { call, open, Refused } from '../api/socket.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Choice, Name, Rows } from '../ui/rows.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import type { Dialog } from '../store/dialog.ts';
+import { lastSeq } from '../store/log.ts';
+import { post } from '../store/outbox.ts';
+import { log } from '../store/state.ts';
+import { lasting, t } from '../i18n/all.ts';
+import './location.css';
+import { own, purpose } from './state.ts';
+import { locate, type Failure } from './sender.ts';
+import { say, why } from './strings.ts';
+
+/** version is that of the consent for which the words were written. */
+const version = 1;
+const times = [15 * 60, 3600, 8 * 3600, 24 * 3600];
+
+export function Start({ dialog: d }: { dialog: Dialog }) {
+  const conversation_id = d.conversation_id!;
+  const most = own.value.max_seconds ?? 0;
+  const seconds = useSignal(times[0]!);
+  const [asking, busy, trouble] = [useSignal(false), useSignal(false), useSignal('')];
+  const wanted = useRef(true); // A fix that comes after the sheet was closed is not used.
+  useEffect(
+    () => () => {
+      wanted.current = false;
+    },
+    [],
+  );
+
+  const attempt = (work: () => Promise<unknown>) => async () => {
+    if (busy.value) return;
+    [busy.value, trouble.value] = [true, ''];
+    await work().catch((no: Failure | Refused) => {
+      trouble.value = no instanceof Refused ? no.message : why(no);
+    });
+    busy.value = false;
+  };
+  const send = attempt(async () => {
+    const { latitude, longitude, accuracy_m } = await locate();
+    if (!wanted.current) return;
+    void post(
+      'Messages.Send',
+      { conversation_id, content: { location: { latitude, longitude, accuracy_m } } },
+      { since: lastSeq(log(conversation_id).value) ?? 0 },
+    );
+    closeSheet();
+  });
+  // It never waits in the outbox: it would begin at a time that they have not chosen.
+  const share = attempt(async () => {
+    if (!open.value) throw new Refused('lost', say.offline);
+    if (asking.value) await call('Consents.Give', { purpose, version });
+    else if (!(await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given))
+      return void (asking.value = true);
+    await locate(); // Without a fix the message would promise something in vain.
+    if (!wanted.current) return;
+    await call('Live.Start', { conversation_id, request_id: crypto.randomUUID(), seconds: seconds.value });
+    if (wanted.current) closeSheet();
+  });
+
+  const status = (
+    <p class={`fixing small ${trouble.value ? 'failed' : 'soft'}`} role="status">
+      {trouble.value || (busy.value && say.locating)}
+    </p>
+  );
+  if (asking.value) {
+    return (
+      <Sheet key="consent" title={say.consentAsk}>
+        <div class="pad scroll agreeing" tabIndex={0}>
+          {say.consentSays.map((text, i) => (
+            <p key={text} class={i ? 'soft' : ''}>
+              {text}
+            </p>
+          ))}
+        </div>
+        {status}
+        <footer class="ends">
+          <button class="button" autofocus onClick={closeSheet}>
+            {t.cancel}
+          </button>
+          <button class="button main" onClick={share}>
+            {say.agree}
+          </button>
+        </footer>
+      </Sheet>
+    );
+  }
+  return (
+    <Sheet title={t.location}>
+      <div class="pad scroll locating">
+        <Rows>
+          <li>
+            <button class="wide" onClick={send}>
+              <Icon name="place" />
+              <Name name={say.sendHere} hint={say.sendHereSays} />
+            </button>
+          </li>
+        </Rows>
+        {most > 0 && (d.peer || d.info?.type === 'GROUP') && (
+          <Rows>
+            <li>
+              <button class="wide" onClick={share}>
+                <Icon name="pulse" />
+                <Name name={say.share(lasting(seconds.value))} hint={say.shareSays} />
+              </button>
+            </li>
+            <Choice
+              name={say.howLong}
+              now={seconds.value}
+              among={times.filter((s) => s <= most).map((s) => [s, lasting(s)] as const)}
+              set={(s) => {
+                seconds.value = s;
+              }}
+            />
+          </Rows>
+        )}
+      </div>
+      {status}
+    </Sheet>
+  );
+}

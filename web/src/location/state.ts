@@ -1,0 +1,15 @@
+// Where the person shares a live location. Only this file of the folder is in the first load.
+
+import type { OwnLiveResponse } from '../api/types.gen.ts';
+import { mine } from '../store/resource.ts';
+
+/** purpose is the name of the consent. */
+export const purpose = 'live_location';
+
+export const own = mine<OwnLiveResponse>({
+  key: 'live',
+  first: {},
+  events: ['OwnLiveChanged'],
+  ask: (call) => call('Live.Own', {}),
+  after: (there) => there,
+});

@@ -1,0 +1,75 @@
+// A meetup where something else speaks of it: a notice in the list of activity, or a link in a chat. Neither has a copy, so it is asked for.
+
+import { call } from '../api/socket.ts';
+import type { PostNotice } from '../api/types.gen.ts';
+import { Icon } from '../ui/icons.tsx';
+import { toTribe } from '../route.ts';
+import { dialog } from '../store/state.ts';
+import { brief } from '../i18n/all.ts';
+import { activity } from '../tribes/activity.ts';
+import { useAsked } from '../tribes/queries.ts';
+import { toDate, touches } from './upcoming.ts';
+import { dotted, isOn, Leaf, standing } from './row.tsx';
+import { beginning, span } from './times.ts';
+import { say } from './strings.ts';
+
+const useMeetup = (conversation_id: number, seq: number, date?: number) =>
+  useAsked(
+    async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
+    (event) => touches(event, conversation_id, seq),
+  )[0].value;
+
+/** MeetupNotice leads to its date or, if the post is gone, to the other meetups of the tribe. */
+export function MeetupNotice({ notice, title }: { notice: PostNotice; title: string }) {
+  const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
+  const g = useMeetup(conversation_id, seq, date);
+  const seen = () => {
+    if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
+  }; // An open post does this itself.
+  return (
+    <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
+      {g ? (
+        <Leaf of={g} lit />
+      ) : (
+        <i class="face add gone">
+          <Icon name="event" />
+        </i>
+      )}
+      <span class="grow">
+        <b>{title}</b>
+        <span class="small soft three" dir="auto">
+          {g
+            ? dotted(g.title, beginning(g.starts_at!))
+            : g === null
+              ? dotted(dialog(conversation_id)?.info?.name, say.isGone)
+              : '…'}
+        </span>
+      </span>
+      <time class="small faint">{brief(at)}</time>
+    </a>
+  );
+}
+
+export function SharedMeetup({ conversation, seq, plain }: { conversation: number; seq: number; plain: string }) {
+  const g = useMeetup(conversation, seq);
+  return g === undefined ? null : (
+    <a class="handed" href={toTribe(conversation, seq)} tabIndex={-1}>
+      {g && <Leaf of={g} lit />}
+      {g ? (
+        <span class="grow">
+          <b class="cut" dir="auto">
+            {g.title}
+          </b>
+          <span class="small cut">{span(g)}</span>
+          <span class={g.cancelled ? 'small wrong cut' : 'small soft cut'} dir="auto">
+            {isOn(g) ? g.tribe : standing(g)}
+          </span>
+        </span>
+      ) : (
+        <span class="three" dir="auto">
+          {plain}
+        </span>
+      )}
+    </a>
+  );
+}

@@ -1,0 +1,182 @@
+// Saying whether one comes, and the ticket of whoever has a seat.
+
+import { signal, useSignal } from '@preact/signals';
+import { call, type Refused } from '../api/socket.ts';
+import type { AnswerMeetupRequest, AttendanceState, MeetupItem } from '../api/types.gen.ts';
+import { Icon } from '../ui/icons.tsx';
+import { confirm } from '../ui/sheet.tsx';
+import { pending, post, refusal } from '../store/outbox.ts';
+import { soon } from '../store/sync.ts';
+import { t } from '../i18n/all.ts';
+import { sentence } from '../tribes/common.tsx';
+import type { Live } from './card.tsx';
+import { dotted, isFull, isOn, standing } from './row.tsx';
+import { say } from './strings.ts';
+
+type Answer = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
+
+const answers = ['GOING', 'MAYBE', 'NOT_GOING'] as const;
+
+/** wished is what the person has chosen for each meetup during this visit. It holds on all its cards, and for its other dates. */
+const wished = signal<Readonly<Record<string, Answer>>>({});
+
+/**
+ * Answering has buttons and no radios: an arrow key must not give a seat away. Pressing the one that is down takes the answer back.
+ * With `wishes` there are guests and "don't list me", which can be chosen before the answer, so that nobody is listed for a moment.
+ */
+export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
+  const { conversation_id = 0, seq, date, mine = {} } = g;
+  const key = `${conversation_id} ${seq}`;
+  const wish = wished.value[key] ?? {};
+  const sent = useSignal<Answer | undefined>(undefined); // Until the server has said what has become of it.
+  const sending =
+    pending('Meetups.Answer', conversation_id).findLast(({ request }) => request.seq === seq && request.date === date)
+      ?.request ?? sent.value;
+  if (!isOn(g) || g.organises) return null;
+  if (!g.member)
+    return (
+      <button class="button" onClick={() => void join(conversation_id, renew)}>
+        {say.joinToAnswer}
+      </button>
+    );
+  if (mine.state === 'REMOVED_BY_ORGANISER')
+    return (
+      <p class="notice" role="status">
+        <Icon name="block" />
+        {say.turnedAway}
+      </p>
+    );
+  const [seated, queued] = [mine.state === 'GOING', mine.state === 'WAITING'];
+  const { state, ...rest } = sending ?? { ...mine, state: queued ? 'GOING' : mine.state };
+  const guests = (state === 'GOING' ? rest.guests : Math.min(wish.guests ?? 0, g.guests ?? 0)) ?? 0;
+  const unlisted = Boolean(state ? rest.unlisted : wish.unlisted);
+  const send = async (change: Answer) => {
+    const answer = { state, guests, unlisted, ...change };
+    [sent.value, wished.value] = [answer, { ...wished.value, [key]: answer }];
+    await post('Meetups.Answer', {
+      conversation_id,
+      seq,
+      date,
+      ...answer,
+      guests: answer.state === 'GOING' ? answer.guests : 0,
+    }).catch(() => {}); // The page shows the server's sentence.
+    await renew();
+    if (sent.value === answer) sent.value = undefined;
+  };
+  const press = (to: AttendanceState, e: MouseEvent) => {
+    if (to === state && (sending || e.detail > 1)) return; // A double click does not take the answer back.
+    const act = () => void send({ state: to === state ? undefined : to });
+    if (state === 'GOING' && queued) confirm(say.giveUpPlace, say.giveUpPlaceSays, say.leaveList, act);
+    else if (state === 'GOING' && seated && g.seats) confirm(say.giveUpSeat, say.giveUpSeatSays, say.giveUp, act);
+    else act();
+  };
+  const want = (change: Answer, tell: unknown) => {
+    if (tell) void send(change);
+    else wished.value = { ...wished.value, [key]: { ...wish, ...change } };
+  };
+  const going = queued ? say.answers.WAITING : !seated && isFull(g, guests) ? say.wait : say.answers.GOING;
+  return (
+    <div class="answering">
+      <div class="replies" role="group" aria-label={say.areYouGoing}>
+        {answers.map((a) => (
+          <button
+            key={a}
+            aria-pressed={a === state}
+            class={a !== 'GOING' ? undefined : seated ? 'seated' : queued ? 'queued' : undefined}
+            onClick={(e) => press(a, e)}
+          >
+            {a === state && <Icon name={sending || queued ? 'clock' : 'check'} small />}
+            {a === 'GOING' ? going : say.answers[a]}
+          </button>
+        ))}
+      </div>
+      <p class={queued ? 'small soft' : 'sr'} role="status">
+        {queued ? (
+          <>
+            <b>{standing(g)}</b>
+            {wishes && (
+              <>
+                <br />
+                {say.waitSays}
+              </>
+            )}
+          </>
+        ) : sending ? (
+          sentence(t.sending)
+        ) : (
+          seated && say.youGo
+        )}
+      </p>
+      {wishes && state !== 'NOT_GOING' && (
+        <div class="wishes small">
+          <label title={say.unlistedSays}>
+            <input
+              type="checkbox"
+              checked={unlisted}
+              aria-description={say.unlistedSays}
+              onChange={(e) => want({ unlisted: e.currentTarget.checked }, state)}
+            />
+            {say.unlisted}
+          </label>
+          {Boolean(g.guests || guests) && (
+            <Guests
+              now={guests}
+              most={Math.max(guests, g.guests ?? 0)}
+              set={(n) => want({ guests: n }, state === 'GOING')}
+            />
+          )}
+        </div>
+      )}
+    </div>
+  );
+}
+
+const Guests = ({ now, most, set }: { now: number; most: number; set: (n: number) => void }) => (
+  <span class="value">
+    <select aria-label={say.guests} value={now} onChange={(e) => set(e.currentTarget.selectedIndex)}>
+      {Array.from({ length: most + 1 }, (_, n) => (
+        <option key={n} value={n}>
+          {n ? say.withGuests(n) : say.alone}
+        </option>
+      ))}
+    </select>
+    <Icon name="down" small />
+  </span>
+);
+
+/** join takes the way into a tribe that there is. */
+async function join(conversation_id: number, renew: () => Promise<void>) {
+  try {
+    const { join_rule, question } = await call('Tribes.Get', { conversation_id });
+    if (join_rule === 'BY_REQUEST')
+      return void import('../tribes/manage.tsx').then((m) =>
+        m.askToJoin({ conversation_id, question }, async () => {
+          refusal.value = say.requested;
+        }),
+      );
+    await post('Groups.Join', { conversation_id });
+    soon();
+    await renew();
+  } catch (no) {
+    refusal.value = (no as Refused).passing ? t.offline : (no as Refused).message;
+  }
+}
+
+export function Ticket({ g }: { g: MeetupItem }) {
+  const { code, guests = 0, arrived } = g.mine ?? {};
+  if (!code || !isOn(g)) return null;
+  return (
+    <div class="ticket" role="group" aria-label={say.ticket}>
+      <p class="grow">
+        <b>
+          {arrived && <Icon name="check" small />}
+          {dotted(arrived ? say.checkedIn : say.ticket, guests && say.withGuests(guests))}
+        </b>
+        {!arrived && <span class="small">{say.ticketSays}</span>}
+      </p>
+      <code dir="ltr" translate={false}>
+        {code}
+      </code>
+    </div>
+  );
+}

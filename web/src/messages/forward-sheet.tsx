@@ -1,0 +1,103 @@
+// Where copies of messages are to go: one chat, or several.
+
+import { useSignal } from '@preact/signals';
+import { post } from '../store/outbox.ts';
+import { archived, chats } from '../store/state.ts';
+import { titleOf } from '../dialogs/list.tsx';
+import { oneStop, toList } from '../ui/keyboard.ts';
+import { ChatFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { go, toChat } from '../route.ts';
+import { t } from '../i18n/all.ts';
+import { hasAll, wordsOf } from '../i18n/search.ts';
+import { may } from './actions.tsx';
+import { stopChoosing } from './selection.ts';
+
+export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
+  const forward = (ids: readonly number[]) => {
+    stopChoosing();
+    for (const id of ids)
+      void post('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
+    if (ids.length === 1 && ids[0] !== conversation) go(toChat(ids[0]!));
+  };
+  return <ToChats title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
+}
+
+/** ToChats chooses among the chats in which the person can write. */
+export function ToChats({
+  title,
+  action,
+  done,
+}: {
+  title: string;
+  action: string;
+  done: (ids: readonly number[]) => void;
+}) {
+  const sought = useSignal('');
+  const to = useSignal<readonly number[]>([]);
+  const words = wordsOf(sought.value);
+  const shown = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && hasAll(titleOf(d), words));
+  const toggle = (id: number) => {
+    to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
+  };
+  const keys = (e: KeyboardEvent) => {
+    toList(e);
+    if (e.key !== 'Enter' || e.isComposing || !words.length) return; // Enter chooses the first one that was found; then it forwards.
+    e.preventDefault();
+    if (shown[0]) toggle(shown[0].conversation_id!);
+    sought.value = '';
+  };
+  const submit = (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    done(to.value);
+  };
+  return (
+    <Sheet title={title}>
+      <form class="form fixed" onSubmit={submit}>
+        <label class="field">
+          <Icon name="search" small />
+          <input
+            type="search"
+            autofocus
+            placeholder={t.search}
+            aria-label={t.searchChats}
+            value={sought.value}
+            onInput={(e) => {
+              sought.value = e.currentTarget.value;
+            }}
+            onKeyDown={keys}
+          />
+        </label>
+        <ul class="rows people scroll" {...oneStop}>
+          {shown.map((d) => (
+            <li key={d.conversation_id}>
+              <label>
+                <ChatFace dialog={d} size={36} />
+                <b class="grow cut" dir="auto">
+                  {titleOf(d)}
+                </b>
+                <input
+                  type="checkbox"
+                  class="sr"
+                  data-item
+                  tabIndex={-1}
+                  checked={to.value.includes(d.conversation_id!)}
+                  onChange={() => toggle(d.conversation_id!)}
+                />
+                <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
+              </label>
+            </li>
+          ))}
+        </ul>
+        {!shown.length && <p class="soft">{t.nothingFound}</p>}
+        <footer class="ends">
+          <button class="button main" disabled={!to.value.length}>
+            {action}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+}

@@ -1,0 +1,147 @@
+// Messages in turns: what one person says within five minutes stands together, with one face.
+
+import type { ComponentChildren } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
+import { hasPosts, type Dialog } from '../store/dialog.ts';
+import type { Message } from '../store/log.ts';
+import type { Sending } from '../store/outbox.ts';
+import { me, nameOf, person } from '../store/state.ts';
+import { openMissed } from '../catchup/entry.ts';
+import { readThrough, wasRead } from '../dialogs/list.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import { date, sameDay, t } from '../i18n/index.ts';
+import { Bubble, Unsent } from './bubble.tsx';
+
+const pause = 5 * 60_000;
+/** So many new messages are more than a screen, and worth summing up. */
+const many = 12;
+
+/** Fresh is what was new when the chat was opened. It is marked until the chat is left. */
+export interface Fresh {
+  after: number;
+  count: number;
+}
+
+interface Props {
+  dialog: Dialog;
+  rows: Message[];
+  unsent: Sending<'Messages.Send'>[];
+  fresh?: Fresh;
+}
+
+export function Turns({ dialog, rows, unsent, fresh }: Props) {
+  // Each event changes the dialog. A message is only drawn again if something changes that it shows.
+  const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
+  const through = readThrough(dialog);
+  const keyOf = useKeys();
+  const out: ComponentChildren[] = [];
+  const group = !d.peer;
+  const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
+  const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value && !m.body.revoked) : -1;
+  for (let i = 0; i < rows.length; ) {
+    const first = rows[i]!;
+    const before = rows[i - 1];
+    if (!before || !sameDay(before.at, first.at)) {
+      out.push(
+        <li class="day" key={`day ${first.seq}`}>
+          <time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{date(first.at)}</time>
+        </li>,
+      );
+    }
+    if (i === line)
+      out.push(
+        <li class="new" key="new">
+          {t.newMessages(fresh!.count)}
+        </li>,
+      );
+    if (i === line && fresh!.count >= many) {
+      out.push(
+        <li class="sum" key="sum">
+          <button
+            class="button little"
+            aria-haspopup="dialog"
+            onClick={() => void openMissed(d.conversation_id!, fresh!.after)}
+          >
+            {t.whatMissed}
+          </button>
+        </li>,
+      );
+    }
+    let end = i + 1;
+    while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!)) end++;
+    const turn = rows.slice(i, end);
+    const mine = first.by === me.value;
+    const last = end === rows.length && mine ? unsent : [];
+    out.push(
+      <li
+        class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'}
+        key={keyOf(turn)}
+      >
+        {!mine && signed(first) && <Who id={first.by ?? ''} />}
+        <div class="says">
+          {turn.map((m, n) => (
+            <Bubble
+              key={m.seq}
+              dialog={d}
+              message={m}
+              named={!mine && group && n === 0}
+              read={wasRead(d, m, through)}
+            />
+          ))}
+          {last.map((s) => (
+            <Unsent key={s.id} sending={s} />
+          ))}
+        </div>
+      </li>,
+    );
+    i = end;
+  }
+  if (unsent.length && rows.at(-1)?.by !== me.value) {
+    out.push(
+      <li class="turn mine" key="unsent">
+        <div class="says">
+          {unsent.map((s) => (
+            <Unsent key={s.id} sending={s} />
+          ))}
+        </div>
+      </li>,
+    );
+  }
+  if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
+  return <>{out}</>;
+}
+
+/** useKeys gives a turn the key that it had, at whichever end it has changed. With a new one it would lose the focus, and stop what plays. */
+function useKeys() {
+  const keys = useRef(new Map<number, object>()); // By seq.
+  const [old, now, taken] = [keys.current, (keys.current = new Map()), new Set()];
+  return (turn: Message[]) => {
+    const key = turn.map((m) => old.get(m.seq)).find((k) => k && !taken.has(k)) ?? {};
+    taken.add(key);
+    for (const m of turn) now.set(m.seq, key);
+    return key;
+  };
+}
+
+function Who({ id }: { id: string }) {
+  if (!id)
+    return (
+      <span class="whose">
+        <PersonFace id="" size={34} />
+      </span>
+    );
+  return (
+    <button
+      class="whose"
+      tabIndex={-1}
+      aria-label={t.profileOf(nameOf(person(id)))}
+      onClick={() => void openPerson(id)}
+    >
+      <PersonFace id={id} size={34} />
+    </button>
+  );
+}
+
+const goesOn = (a: Message, b: Message) =>
+  a.by === b.by && a.body.system === b.body.system && b.at - a.at < pause && sameDay(a.at, b.at);

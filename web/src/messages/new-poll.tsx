@@ -1,0 +1,188 @@
+// Asks what the others are to vote on.
+
+import { useSignal } from '@preact/signals';
+import type { CreatePollRequest } from '../api/types.gen.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { post } from '../store/outbox.ts';
+import { Choice, Switch } from '../ui/rows.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { t, within } from '../i18n/all.ts';
+
+/** What the server takes. */
+const longest = { question: 300, option: 100, explanation: 200 };
+const mostOptions = 12;
+
+const hour = 3600;
+const ends = [0, hour, 24 * hour, 3 * 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
+
+export interface Asked {
+  question: string;
+  options: string[];
+  anonymous: boolean;
+  multiple: boolean;
+  quiz: boolean;
+  right: number;
+  explanation: string;
+  seconds: number;
+}
+
+/** request is what the server gets of a form, or nothing while something is missing. */
+export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | undefined {
+  const options = a.options.map((o) => o.trim()).filter(Boolean);
+  const right = a.options.slice(0, a.right).filter((o) => o.trim()).length; // Empty lines have no number.
+  if (!a.question.trim() || options.length < 2 || (a.quiz && !a.options[a.right - 1]?.trim())) return undefined;
+  return {
+    question: a.question.trim(),
+    options,
+    anonymous: a.anonymous,
+    multiple: a.multiple && !a.quiz,
+    seconds: a.seconds,
+    ...(a.quiz && { quiz: { option: right, explanation: a.explanation.trim() } }),
+  };
+}
+
+export const unasked: Asked = {
+  question: '',
+  options: ['', ''],
+  anonymous: false,
+  multiple: false,
+  quiz: false,
+  right: 0,
+  explanation: '',
+  seconds: 0,
+};
+
+export function NewPoll({ dialog: d }: { dialog: Dialog }) {
+  const conversation_id = d.conversation_id!;
+  const asked = useSignal(unasked);
+  const ready = request(asked.value);
+  const submit = (e: Event) => {
+    e.preventDefault();
+    if (!ready) return;
+    closeSheet();
+    void post('Polls.Create', { conversation_id, ...ready });
+  };
+  return (
+    <Sheet title={t.newPoll}>
+      <form class="form scroll" onSubmit={submit}>
+        <PollFields
+          asked={asked.value}
+          direct={Boolean(d.peer)}
+          change={(next) => {
+            asked.value = next;
+          }}
+        />
+        <footer class="ends">
+          <button class="button main" disabled={!ready}>
+            {t.createPoll}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+}
+
+export function PollFields({
+  asked,
+  direct,
+  change,
+}: {
+  asked: Asked;
+  direct?: boolean;
+  change: (next: Asked) => void;
+}) {
+  const set = (what: Partial<Asked>) => change({ ...asked, ...what });
+  const { question, quiz, multiple, anonymous, explanation, seconds } = asked;
+  return (
+    <>
+      <label class="field">
+        <input
+          autofocus
+          placeholder={t.question}
+          aria-label={t.question}
+          maxLength={longest.question}
+          dir="auto"
+          value={question}
+          onInput={(e) => set({ question: e.currentTarget.value })}
+        />
+      </label>
+      <Options asked={asked} set={set} />
+      {quiz && (
+        <label class="field">
+          <input
+            placeholder={t.explanation}
+            aria-label={t.explanation}
+            maxLength={longest.explanation}
+            dir="auto"
+            value={explanation}
+            onInput={(e) => set({ explanation: e.currentTarget.value })}
+          />
+        </label>
+      )}
+      <ul class="rows">
+        {!direct && <Switch name={t.anonymousVotes} on={anonymous} set={(on) => set({ anonymous: on })} />}
+        {!quiz && <Switch name={t.severalAnswers} on={multiple} set={(on) => set({ multiple: on })} />}
+        <Switch name={t.isQuiz} on={quiz} set={(on) => set({ quiz: on, right: 0 })} />
+        <Choice
+          name={t.closes}
+          now={seconds}
+          among={ends.map((s) => [s, s ? within(s) : t.never])}
+          set={(to) => set({ seconds: to })}
+        />
+      </ul>
+    </>
+  );
+}
+
+/** Options has a free line at the end as long as there may be more. */
+function Options({ asked, set }: { asked: Asked; set: (what: Partial<Asked>) => void }) {
+  const write = (i: number, text: string) => {
+    const options = asked.options.map((o, n) => (n === i ? text : o));
+    if (options.at(-1) && options.length < mostOptions) options.push('');
+    set({ options });
+  };
+  const next = (e: KeyboardEvent) => {
+    if (e.key !== 'Enter' || e.isComposing) return;
+    const after = (e.currentTarget as HTMLElement)
+      .closest('li')!
+      .nextElementSibling?.querySelector<HTMLElement>('input[type=text]');
+    if (after) {
+      e.preventDefault();
+      after.focus();
+    }
+  };
+  return (
+    <ol class="options">
+      {asked.options.map((option, i) => (
+        <li key={i}>
+          {asked.quiz && (
+            <label class="icon" title={t.rightAnswer}>
+              <input
+                type="radio"
+                class="sr"
+                name="right"
+                aria-label={t.isRight(option || `${i + 1}`)}
+                checked={asked.right === i + 1}
+                onChange={() => set({ right: i + 1 })}
+              />
+              <i class="tick">{asked.right === i + 1 && <Icon name="check" small />}</i>
+            </label>
+          )}
+          <label class="field grow">
+            <input
+              type="text"
+              placeholder={t.option(i + 1)}
+              aria-label={t.option(i + 1)}
+              maxLength={longest.option}
+              dir="auto"
+              value={option}
+              onInput={(e) => write(i, e.currentTarget.value)}
+              onKeyDown={next}
+            />
+          </label>
+        </li>
+      ))}
+    </ol>
+  );
+}

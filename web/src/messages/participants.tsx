@@ -1,0 +1,92 @@
+// Who voted for what, who reacted how, and who has read a message.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call } from '../api/socket.ts';
+import type { Dialog } from '../store/dialog.ts';
+import type { Message } from '../store/log.ts';
+import { nameOf, person } from '../store/state.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Sheet } from '../ui/sheet.tsx';
+import { list, t } from '../i18n/all.ts';
+import { optionsIn } from './polls.ts';
+import type { Deed } from './open-participants.ts';
+
+/** One is a person, and what they did. */
+interface One {
+  user: string;
+  what: string;
+}
+interface Page {
+  people: One[];
+  cursor?: string;
+}
+type Ask = (where: { conversation_id: number; seq: number; cursor?: string }, message: Message) => Promise<Page>;
+
+const deeds: Record<Deed, Ask> = {
+  async votes(where, message) {
+    const options = optionsIn(message.body);
+    const { voters = [], cursor } = await call('Polls.Voters', where);
+    return {
+      people: voters.map((v) => ({
+        user: v.user_id!,
+        what: list((v.options ?? []).map((o) => options[o - 1] ?? `${o}`)),
+      })),
+      cursor,
+    };
+  },
+  async reactions(where) {
+    const { actors = [], cursor } = await call('Reactions.Actors', where);
+    return { people: actors.map((a) => ({ user: a.user_id!, what: (a.emoji ?? []).join(' ') })), cursor };
+  },
+  async reads({ conversation_id, seq }) {
+    const { read = [], delivered = [] } = await call('Receipts.Readers', { conversation_id, seq });
+    const all = (users: string[], what: string) => users.map((user) => ({ user, what }));
+    return { people: [...all(read, t.read), ...all(delivered, t.delivered)] };
+  },
+};
+
+/** who returns the sheet that shows it. */
+export const who = (deed: Deed, dialog: Dialog, message: Message) => () => {
+  const people = useSignal<One[] | undefined>(undefined);
+  const cursor = useSignal<string | undefined>(undefined);
+  const refused = useSignal('');
+  const more = async () => {
+    try {
+      const page = await deeds[deed](
+        { conversation_id: dialog.conversation_id!, seq: message.seq, cursor: cursor.value },
+        message,
+      );
+      people.value = [...(people.value ?? []), ...page.people];
+      cursor.value = page.cursor;
+    } catch (e) {
+      refused.value = (e as Error).message;
+    }
+  };
+  useEffect(() => void more(), []);
+  return (
+    <Sheet title={t.who[deed]}>
+      <ul class="rows people scroll">
+        {people.value?.map((p) => (
+          <li key={p.user}>
+            <PersonFace id={p.user} size={36} />
+            <b class="grow cut" dir="auto">
+              {nameOf(person(p.user))}
+            </b>
+            <span class="small soft cut" dir="auto">
+              {p.what}
+            </span>
+          </li>
+        ))}
+        {cursor.value && (
+          <li>
+            <button class="button grow" onClick={() => void more()}>
+              {t.more}
+            </button>
+          </li>
+        )}
+      </ul>
+      {(refused.value || people.value?.length === 0) && <p class="pad soft">{refused.value || t.nobody}</p>}
+    </Sheet>
+  );
+};

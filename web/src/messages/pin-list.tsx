@@ -1,0 +1,67 @@
+// All messages that are pinned in a conversation.
+
+import { post } from '../store/outbox.ts';
+import { dialog } from '../store/state.ts';
+import type { Message } from '../store/log.ts';
+import { authorOf } from '../dialogs/list.tsx';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { toChat } from '../route.ts';
+import { brief, t } from '../i18n/all.ts';
+import { may } from './actions.tsx';
+import { gist } from './preview.ts';
+import { pins, setPinned } from './pins.tsx';
+
+export function Pins({ conversation }: { conversation: number }) {
+  const d = dialog(conversation);
+  const all = pins(conversation);
+  const messages = all.value.map((p) => p.message as Message);
+  if (!d) return null;
+  const unpin = () => {
+    closeSheet();
+    all.value = [];
+    void post('Pins.Unpin', { conversation_id: conversation });
+  };
+  return (
+    <Sheet title={t.pinnedMessages(messages.length)}>
+      <ul class="rows people scroll">
+        {messages.map((m) => (
+          <li key={m.seq}>
+            <a class="grow said" href={toChat(conversation, m.seq)} onClick={closeSheet}>
+              {m.by && <PersonFace id={m.by} size={36} />}
+              <span class="grow">
+                <span class="first">
+                  <b class="cut" dir="auto">
+                    {authorOf(d, m)}
+                  </b>
+                  <span class="tiny soft">{brief(m.at)}</span>
+                </span>
+                <span class="three" dir="auto">
+                  {gist(m.body)}
+                </span>
+              </span>
+            </a>
+            {may(d, 'pin') && (
+              <button
+                class="icon"
+                aria-label={t.unpin}
+                title={t.unpin}
+                onClick={() => setPinned(conversation, m, false)}
+              >
+                <Icon name="x" />
+              </button>
+            )}
+          </li>
+        ))}
+      </ul>
+      {may(d, 'pin') && messages.length > 1 && (
+        <footer class="ends">
+          <button class="button bad" onClick={unpin}>
+            {t.unpinAll}
+          </button>
+        </footer>
+      )}
+    </Sheet>
+  );
+}

@@ -1,0 +1,47 @@
+// Messages that are sent later: the server keeps them until their time.
+
+import type { Content, Reply, ScheduledItem } from '../api/types.gen.ts';
+import { call } from '../api/socket.ts';
+import { each } from '../store/per-conversation.ts';
+import { pending, post } from '../store/outbox.ts';
+import { hear } from '../store/sync.ts';
+import { placeOf } from '../ui/menu.tsx';
+
+const waiting = each<readonly ScheduledItem[]>([]);
+
+/** scheduledIn are the person's messages that wait in a conversation, by their time. */
+export const scheduledIn = (conversation: number) =>
+  [...waiting(conversation).value].sort((a, b) => (a.at ?? 0) - (b.at ?? 0));
+
+/** countScheduled counts those, too, that the server does not have yet. */
+export const countScheduled = (conversation: number) =>
+  waiting(conversation).value.length + pending('Timers.Schedule', conversation).length;
+
+export async function askScheduled(conversation: number) {
+  const all: ScheduledItem[] = [];
+  for (let more: boolean | undefined = true; more; ) {
+    const page = await call('Timers.Scheduled', { conversation_id: conversation, after: all.at(-1)?.id });
+    all.push(...(page.messages ?? []));
+    more = page.more;
+  }
+  waiting(conversation).value = all;
+}
+
+hear((event) => {
+  if (event.type === 'ScheduledChanged' && event.conversation) void askScheduled(event.conversation).catch(() => {});
+});
+
+export interface Later {
+  content: Content;
+  reply?: Reply;
+  at: number;
+}
+export const sendLater = (conversation: number, message: Later) =>
+  post('Timers.Schedule', { conversation_id: conversation, ...message });
+
+/** laterMenu asks when something is to be sent. */
+export function laterMenu(event: Event, choose: (at: number) => void) {
+  event.preventDefault();
+  const place = placeOf(event);
+  void import('./scheduled.tsx').then((m) => m.offerMoments(place, choose));
+}

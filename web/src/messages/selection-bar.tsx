@@ -1,0 +1,109 @@
+// What can be done with the messages that are chosen. It stands where one writes otherwise.
+
+import { useEffect } from 'preact/hooks';
+import type { Dialog } from '../store/dialog.ts';
+import type { Message } from '../store/log.ts';
+import { post } from '../store/outbox.ts';
+import { authorOf } from '../dialogs/list.tsx';
+import { captionOf } from '../files/content.ts';
+import { Icon } from '../ui/icons.tsx';
+import { openMenu } from '../ui/menu.tsx';
+import { confirm } from '../ui/sheet.tsx';
+import { t } from '../i18n/index.ts';
+import { remove } from './actions.tsx';
+import { stopChoosing } from './selection.ts';
+import { forwardable, openForward } from './forward.ts';
+import { revocable } from './limits.ts';
+
+export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
+  const conversation = d.conversation_id!;
+  useEffect(() => {
+    const leave = (e: KeyboardEvent) => {
+      if (e.key !== 'Escape' || e.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return;
+      e.preventDefault();
+      stopChoosing();
+    };
+    addEventListener('keydown', leave, true);
+    return () => {
+      removeEventListener('keydown', leave, true);
+      stopChoosing();
+    };
+  }, [conversation]);
+  const seqs = messages.map((m) => m.seq);
+  const none = !messages.length;
+  const copy = () => {
+    void navigator.clipboard.writeText(wordsOf(d, messages));
+    stopChoosing();
+  };
+  return (
+    <div class="composer" role="toolbar" aria-label={t.chosen(messages.length)}>
+      <button class="icon" aria-label={t.cancel} onClick={stopChoosing}>
+        <Icon name="x" />
+      </button>
+      <b class="grow text cut" role="status">
+        {t.chosen(messages.length)}
+      </b>
+      {!d.info?.protected && (
+        <>
+          <button class="icon" aria-label={t.copy} title={t.copy} disabled={none} onClick={copy}>
+            <Icon name="copy" />
+          </button>
+          <button
+            class="icon"
+            aria-label={t.forward}
+            title={t.forward}
+            disabled={none || !messages.every(forwardable)}
+            onClick={() => void openForward(conversation, seqs)}
+          >
+            <Icon name="forward" />
+          </button>
+        </>
+      )}
+      <button
+        class="icon"
+        aria-label={t.delete}
+        title={t.delete}
+        disabled={none}
+        aria-haspopup="menu"
+        onClick={(e) => deleteMenu(e, d, messages)}
+      >
+        <Icon name="bin" />
+      </button>
+    </div>
+  );
+}
+
+/** wordsOf is the text of messages; of several, with who says it. */
+export function wordsOf(d: Dialog, messages: readonly Message[]): string {
+  const text = (m: Message) => m.body.content?.text?.text ?? captionOf(m.body.content);
+  if (messages.length === 1) return text(messages[0]!);
+  return messages
+    .filter(text)
+    .map((m) => `${authorOf(d, m)}: ${text(m)}`)
+    .join('\n');
+}
+
+function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
+  const conversation_id = d.conversation_id!;
+  const seqs = messages.map((m) => m.seq);
+  const forAll = () => {
+    stopChoosing();
+    for (const seq of seqs) void post('Messages.Revoke', { conversation_id, seq });
+  };
+  openMenu(event, t.delete, [
+    {
+      icon: 'bin',
+      name: t.deleteForMe,
+      act: () => {
+        stopChoosing();
+        remove(conversation_id, seqs);
+      },
+    },
+    messages.every((m) => revocable(d, m)) && {
+      icon: 'bin',
+      name: t.deleteForAll,
+      bad: true,
+      act: () => confirm(t.deleteForAllAsk, t.deleteForAllSays, t.deleteForAll, forAll),
+    },
+  ]);
+}

@@ -1,0 +1,169 @@
+// Whom the person's phones have met. A browser cannot meet anybody; it only shows that.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, open, type Refused } from '../api/socket.ts';
+import { paced } from '../api/throttle.ts';
+import type { ListEncountersResponse, MetPerson } from '../api/types.gen.ts';
+import { openDirect } from '../dialogs/direct.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
+import { openPerson } from '../profiles/open.tsx';
+import { everyPage } from '../store/resource.ts';
+import { post, refusal } from '../store/outbox.ts';
+import { nameOf, person } from '../store/state.ts';
+import { hear, profiles } from '../store/sync.ts';
+import { onDevice, serverNow } from '../store/time.ts';
+import { language, t } from '../i18n/all.ts';
+import { meetings } from './state.ts';
+import { partOfDay } from './part-of-day.ts';
+import { say } from './strings.ts';
+
+/** version is that of the consent for which the words below were written. */
+const version = 1;
+
+/** No event says that somebody no longer wants to be seen, so the list is asked for so often, in ms. */
+const refreshEvery = 60_000;
+
+const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
+
+const show = (no: Refused) => {
+  refusal.value = no.message;
+};
+
+export function Met() {
+  const met = useMet();
+  if (!met?.offered) return null;
+  return (
+    <section>
+      <h2 class="head">
+        {say.met}
+        <span>{met.on && say.metSays}</span>
+      </h2>
+      {!met.on && (
+        <p class="note small soft">
+          {say.metOff}{' '}
+          <button class="until" aria-haspopup="dialog" onClick={() => openSheet(Consent)}>
+            {say.metTurnOn}
+          </button>
+        </p>
+      )}
+      {met.on && !met.people?.length && <p class="note small soft">{say.metNobody}</p>}
+      {Boolean(met.people?.length) && (
+        <ul class="folk met" aria-label={say.met}>
+          {met.people!.map((p) => (
+            <Row key={p.user_id} met={p} />
+          ))}
+        </ul>
+      )}
+    </section>
+  );
+}
+
+function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson }) {
+  const name = nameOf(person(user_id));
+  const { day, time } = partOfDay(part, serverNow(), language.value);
+  const forget = () =>
+    confirm(
+      say.forget(name),
+      say.forgetSays,
+      say.forgetDo,
+      () => void call('Encounters.Forget', { user_id }).catch(show),
+    );
+  const act = () => void (both ? openDirect(user_id) : waved || call('Encounters.Wave', { user_id }).catch(show));
+  return (
+    <li>
+      <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
+        <PersonFace id={user_id} size={44} />
+        <span class="grow">
+          <span class="who">
+            <b class="cut" dir="auto">
+              {name}
+            </b>
+          </span>
+          <span class="small soft">{both ? say.bothWaved : say.metWhen[time](day)}</span>
+        </span>
+      </button>
+      {/* It is one button, so that it keeps the focus. */}
+      <button
+        class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
+        aria-disabled={waved && !both}
+        title={waved && !both ? say.wavedSays : undefined}
+        onClick={act}
+      >
+        {both ? say.write : waved ? say.waved : say.wave}
+        <span class="sr"> {name}</span>
+      </button>
+      <button class="icon" aria-label={say.forget(name)} aria-haspopup="dialog" onClick={forget}>
+        <Icon name="x" small />
+      </button>
+    </li>
+  );
+}
+
+function Consent() {
+  const agree = () => {
+    closeSheet();
+    post('Consents.Give', { purpose: meetings, version }).catch(() => {}); // The page shows the server's sentence.
+  };
+  return (
+    <Sheet title={say.metAsk}>
+      <div class="pad scroll" tabIndex={0}>
+        {say.metAskSays.map((text, i) => (
+          <p key={text} class={i ? 'soft' : ''}>
+            {text}
+          </p>
+        ))}
+      </div>
+      <footer class="ends">
+        <button class="button" autofocus onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button class="button main" onClick={agree}>
+          {say.metAgree}
+        </button>
+      </footer>
+    </Sheet>
+  );
+}
+
+async function list(): Promise<ListEncountersResponse> {
+  let last: ListEncountersResponse = {};
+  const people = await everyPage(async (cursor) => {
+    last = await call('Encounters.List', { cursor });
+    return { items: last.people ?? [], cursor: last.cursor };
+  });
+  await profiles(people.map((p) => p.user_id!).filter((id) => !person(id).first_name));
+  return { ...last, people: [...people].sort((a, b) => b.part! - a.part!) };
+}
+
+/** useMet keeps nothing on the device, and no list that it cannot renew: whoever is in it may have withdrawn. */
+function useMet() {
+  const met = useSignal<ListEncountersResponse | undefined>(undefined);
+  useEffect(() => {
+    if (!open.value) {
+      met.value = undefined;
+      return;
+    }
+    let latest = 0;
+    const ask = async () => {
+      const turn = ++latest;
+      const now = await list().catch(() => undefined);
+      if (turn === latest) met.value = now;
+    };
+    const timer = setInterval(() => {
+      if (!document.hidden) void ask();
+    }, onDevice(refreshEvery));
+    const stop = hear((event) => {
+      if (changesList.has(event.type)) paced(ask);
+    });
+    void ask();
+    return () => {
+      latest++;
+      clearInterval(timer);
+      stop();
+    };
+  }, [open.value]);
+  return met.value;
+}

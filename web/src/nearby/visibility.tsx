@@ -1,0 +1,104 @@
+// The person shows themselves: first their consent, then the browser's permission, then the server.
+// All of it happens only when they press something.
+
+import { signal } from '@preact/signals';
+import { call, open, type Refused } from '../api/socket.ts';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { serverNow } from '../store/time.ts';
+import { t } from '../i18n/all.ts';
+import { complain, locate, tell, trouble } from './locate.ts';
+import { hiding, nearby, purpose } from './state.ts';
+import { say } from './strings.ts';
+
+/** version is that of the consent for which the words below were written. */
+const version = 1;
+
+/** busy says what a press is waiting for. */
+export const busy = signal<'server' | 'fix' | undefined>(undefined);
+
+/** attempt does what a press asks for, unless another one still waits. */
+export async function attempt(work: () => Promise<unknown>) {
+  if (busy.value || hiding.value) return; // A Hide that waits would undo it.
+  trouble.value = undefined;
+  if (!open.value) return complain('offline');
+  busy.value = 'server';
+  await work().catch(complain);
+  busy.value = undefined;
+}
+
+export const agreed = async () =>
+  Boolean((await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given));
+
+export const show = (minutes: number) =>
+  attempt(async () => {
+    if (await agreed()) await showHere(() => minutes);
+    else openSheet(() => <Consent minutes={minutes} />);
+  });
+
+/** showAgain says at once where they are, and from this device on. It ends when it would have ended. */
+export const showAgain = () =>
+  attempt(() =>
+    showHere(
+      () => {
+        const { until = 0, max_minutes = 0 } = nearby.value ?? {};
+        return Math.min(Math.max(1, Math.round((until - serverNow()) / 60_000)), max_minutes);
+      },
+      () => Boolean(nearby.value?.area),
+    ),
+  );
+
+/** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
+export const showFor = (minutes: number) =>
+  attempt(() =>
+    call('Nearby.Show', { minutes }).catch((no: Refused) => {
+      if (no.code !== 'invalid') throw no;
+    }),
+  );
+
+async function showHere(minutes: () => number, wanted = () => true) {
+  busy.value = 'fix';
+  const cell = await locate(wanted);
+  await tell(cell, () => call('Nearby.Show', { cell, minutes: minutes() }));
+}
+
+export function troubleInWords(): string {
+  const no = trouble.value;
+  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
+  if (
+    !no ||
+    no === 'dropped' ||
+    (no === 'offline' && open.value) ||
+    ((no === 'withdrawn' || no === 'private') && nearby.value?.area)
+  )
+    return ''; // It is over.
+  return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
+}
+
+function Consent({ minutes }: { minutes: number }) {
+  const agree = () => {
+    closeSheet();
+    void attempt(async () => {
+      await call('Consents.Give', { purpose, version });
+      await showHere(() => minutes);
+    });
+  };
+  return (
+    <Sheet title={say.consentAsk}>
+      <div class="pad scroll" tabIndex={0}>
+        {say.consentSays.map((text, i) => (
+          <p key={text} class={i ? 'soft' : ''}>
+            {text}
+          </p>
+        ))}
+      </div>
+      <footer class="ends">
+        <button class="button" autofocus onClick={closeSheet}>
+          {t.cancel}
+        </button>
+        <button class="button main" onClick={agree}>
+          {say.agree}
+        </button>
+      </footer>
+    </Sheet>
+  );
+}

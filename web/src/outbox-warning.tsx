@@ -1,0 +1,76 @@
+// Says which changes the outbox has given up.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { titleOf } from './dialogs/list.tsx';
+import { load, save } from './store/persist.ts';
+import { laneOf, warned, type Sending } from './store/outbox.ts';
+import { dialog } from './store/state.ts';
+import { moment, t } from './i18n/all.ts';
+import { Icon } from './ui/icons.tsx';
+
+/** Warning names one at a time, so that none is closed unseen. */
+export function Warning() {
+  const undone = useSignal<readonly Sending[]>([]);
+  useEffect(
+    () =>
+      void load<Sending>('undone:').then((kept) => {
+        undone.value = [...kept.values()].sort((a, b) => a.at - b.at);
+      }),
+    [warned.value],
+  );
+  const [change, ...rest] = undone.value;
+  const close = () => {
+    if (change) void save(`undone:${change.id}`, undefined);
+    undone.value = rest;
+    void save('warned', (warned.value = rest.length));
+  };
+  return (
+    <div class="strip" role="alert">
+      <Icon name="warn" small />
+      <div class="grow undone" tabIndex={0}>
+        {t.mayBeUndone}
+        {change && <Change of={change} />}
+      </div>
+      <button class="button little" onClick={close}>
+        {t.close}
+      </button>
+    </div>
+  );
+}
+
+/** The first pattern that fits a method says what kind of change it is. */
+const kinds = Object.entries({
+  edit: /^Messages\.Edit$/,
+  forward: /^Messages\.Forward$/,
+  messages: /^(Messages|Reactions|Pins|Polls|Timers)\./,
+  privacy: /^(Privacy|Modes|Consents|Nearby|Live|Assistants)\./,
+  members: /^(Groups|Channels|Tribes|Rooms|Reports|Places)\./,
+  people: /^(Friends|Contacts|Pages)\./,
+  profile: /^Profiles\./,
+  other: /./,
+}) as [keyof typeof t.undone, RegExp][];
+
+/** Change has the text of an edit, which is nowhere else. It says nothing of a hidden chat. */
+function Change({ of }: { of: Sending }) {
+  const d = dialog(laneOf(of) ?? 0);
+  const [kind] = kinds.find(([, methods]) => methods.test(of.method))!;
+  const named = d && !d.settings?.hidden;
+  return (
+    <p class="small">
+      <b>{t.undone[kind]}</b> ·{' '}
+      {named && (
+        <>
+          <bdi>{titleOf(d)}</bdi> ·{' '}
+        </>
+      )}
+      {moment(of.at)}
+      {named && kind === 'edit' && (
+        <>
+          {' '}
+          · <bdi>{(of as Sending<'Messages.Edit'>).request.content?.text?.text}</bdi>
+        </>
+      )}
+    </p>
+  );
+}

@@ -1,0 +1,184 @@
+// Finds people by the phone numbers in an address book. What is sent is said before, and needs the
+// person's consent.
+
+import { useSignal } from '@preact/signals';
+import { call, open, type Refused } from '../api/socket.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
+import { toPerson } from '../route.ts';
+import { nameOf, person } from '../store/state.ts';
+import { consents } from '../legal/consents.tsx';
+import { contacts } from './contacts.ts';
+import { bookOf, cardsIn, most, plain, type Book, type Card } from './vcard.ts';
+import { say } from './strings.ts';
+
+/** The server takes so many contacts at a time. */
+const atOnce = 200;
+
+/** largest is the size of an address book with many pictures, in bytes. */
+const largest = 100e6;
+
+/** Picker is what some phones have: their own list of contacts, of which the person chooses some. */
+interface Picker {
+  select(of: readonly ['name', 'tel'], how: { multiple: true }): Promise<{ name?: string[]; tel?: string[] }[]>;
+}
+const picker = (navigator as { contacts?: Picker }).contacts;
+
+export function AddressBook() {
+  const cards = useSignal<readonly Card[] | undefined>(undefined);
+  const prefix = useSignal('');
+  const sent = useSignal<number | undefined>(undefined);
+  const wrong = useSignal('');
+  const consent = consents.value.find((c) => c.purpose === 'contacts');
+  const book = cards.value && bookOf(cards.value, prefix.value);
+  const read = (found: readonly Card[]) => {
+    cards.value = found.length ? found : undefined;
+    sent.value = undefined;
+    wrong.value = found.length ? '' : say.book.empty;
+  };
+  const readFile = async (file?: File) => {
+    if (!file) return;
+    if (file.size > largest) wrong.value = say.book.tooLarge;
+    else read(cardsIn(await file.text()));
+  };
+  const pick = async () =>
+    read(
+      (await picker!.select(['name', 'tel'], { multiple: true })).map(({ name, tel }) => ({
+        first: plain(name?.[0] ?? ''),
+        last: '',
+        numbers: tel ?? [],
+      })),
+    );
+  const look = async ({ contacts: all }: Book) => {
+    wrong.value = '';
+    try {
+      if (!consent?.given) await consents.does('Consents.Give', { purpose: 'contacts', version: consent?.version });
+      for (let i = 0; i < all.length; i += atOnce) {
+        sent.value = i;
+        await call('Contacts.Import', { contacts: all.slice(i, i + atOnce) });
+      }
+      sent.value = all.length;
+      cards.value = undefined;
+    } catch (e) {
+      wrong.value = (e as Refused).message;
+      sent.value = undefined;
+    }
+  };
+  const busy = sent.value !== undefined && Boolean(book);
+  return (
+    <Sheet title={say.addressBook}>
+      <div class="scroll pad book">
+        <p class="small soft">{say.book.means}</p>
+        <p class="choose">
+          <label class="button">
+            <Icon name="phone" small />
+            {say.book.file}
+            <input
+              class="sr"
+              type="file"
+              accept=".vcf,text/vcard,text/x-vcard"
+              disabled={busy}
+              onChange={(e) => void readFile(e.currentTarget.files?.[0])}
+            />
+          </label>
+          {picker && (
+            <button class="button" disabled={busy} onClick={() => void pick().catch(() => {})}>
+              {say.book.here}
+            </button>
+          )}
+        </p>
+        {!book && sent.value === undefined && <p class="small soft">{say.book.fileSays}</p>}
+        {book && <Ready book={book} cut={cards.value!.length === most} prefix={prefix} />}
+        {wrong.value && (
+          <p class="small wrong" role="alert">
+            {wrong.value}
+          </p>
+        )}
+        {busy && (
+          <p class="small soft" role="status">
+            {say.book.looking(sent.value!, book!.contacts.length)}
+          </p>
+        )}
+        {consent?.given && !book && <Found />}
+      </div>
+      {book && (
+        <footer class="ends">
+          <button
+            class="button main"
+            disabled={busy || !open.value || !book.contacts.length}
+            onClick={() => void look(book)}
+          >
+            {consent?.given ? say.book.look : say.book.agree}
+          </button>
+        </footer>
+      )}
+    </Sheet>
+  );
+}
+
+/** Ready says what can be sent, and asks for what is missing. */
+function Ready({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { value: string } }) {
+  return (
+    <>
+      <p role="status">
+        <b>{say.book.ready(book.contacts.length)}</b>
+        {cut && <> {say.book.cut(most)}</>}
+      </p>
+      {(book.without > 0 || prefix.value) && (
+        <label class="small">
+          {book.without > 0 && say.book.without(book.without)}
+          <span class="field">
+            <input
+              inputMode="tel"
+              autocomplete="tel-country-code"
+              placeholder={say.book.country}
+              aria-label={say.book.country}
+              value={prefix.value}
+              onInput={(e) => {
+                prefix.value = e.currentTarget.value;
+              }}
+            />
+          </span>
+        </label>
+      )}
+      {book.unreadable > 0 && <p class="small soft">{say.book.unreadable(book.unreadable)}</p>}
+    </>
+  );
+}
+
+/** Found are those who are here. More may appear while one looks. */
+function Found() {
+  const found = contacts.value.filter((c) => c.imported).map((c) => c.user_id!);
+  const forget = () =>
+    confirm(
+      say.book.forgetAsk,
+      say.book.forgetSays,
+      say.book.forget,
+      () => void contacts.does('Contacts.Forget', {}).catch(() => {}),
+    );
+  return (
+    <>
+      <h3>{say.book.found}</h3>
+      {found.length ? (
+        <ul class="rows people">
+          {found.map((id) => (
+            <li key={id}>
+              <a href={toPerson(id)} onClick={closeSheet}>
+                <PersonFace id={id} size={36} />
+                <b class="grow cut" dir="auto">
+                  {nameOf(person(id))}
+                </b>
+              </a>
+            </li>
+          ))}
+        </ul>
+      ) : (
+        <p class="small soft">{say.book.noneFound}</p>
+      )}
+      <button class="button bad" onClick={forget}>
+        {say.book.forget}
+      </button>
+    </>
+  );
+}

@@ -1,0 +1,62 @@
+// What the person calls somebody. Only they see it.
+
+import { useSignal } from '@preact/signals';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { ownName, person } from '../store/state.ts';
+import { t } from '../i18n/all.ts';
+import { name } from './contacts.ts';
+import { say } from './strings.ts';
+
+/** naming returns the sheet for somebody's name. */
+export const naming = (id: string) => () => {
+  const p = person(id);
+  const now = p.contact_name ?? p;
+  const first = useSignal(now.first_name ?? '');
+  const last = useSignal(now.last_name ?? '');
+  const keep = (e: Event) => {
+    e.preventDefault();
+    closeSheet();
+    name(id, { first_name: first.value.trim(), last_name: last.value.trim() });
+  };
+  const field = (says: string, text: typeof first, focus = false) => (
+    <label class="field">
+      <input
+        autofocus={focus}
+        placeholder={says}
+        aria-label={says}
+        dir="auto"
+        autocomplete="off"
+        value={text.value}
+        onInput={(e) => {
+          text.value = e.currentTarget.value;
+        }}
+      />
+    </label>
+  );
+  return (
+    <Sheet title={p.contact_name ? say.rename : say.saveContact}>
+      <form class="form" onSubmit={keep}>
+        <p class="small soft">{say.onlyYouSee(ownName(p))}</p>
+        {field(t.firstName, first, true)}
+        {field(t.lastName, last)}
+        <footer class="ends">
+          {p.contact_name && (
+            <button
+              type="button"
+              class="button bad"
+              onClick={() => {
+                closeSheet();
+                name(id, undefined);
+              }}
+            >
+              {say.removeContact}
+            </button>
+          )}
+          <button class="button main" disabled={!first.value.trim() && !last.value.trim()}>
+            {t.save}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+};

@@ -1,0 +1,35 @@
+// Who wants to be a friend of the person, and whom they have asked.
+
+import type { PendingFriend } from '../api/types.gen.ts';
+import { everyPage, mine, type Deed } from '../store/resource.ts';
+
+/** after is who is still waiting when the person has done something. */
+export function after(pending: readonly PendingFriend[], { method, request }: Deed): readonly PendingFriend[] {
+  switch (method) {
+    case 'Friends.Accept':
+    case 'Friends.Decline':
+    case 'Friends.Withdraw':
+      return pending.filter((p) => p.user_id !== request.user_id);
+    case 'Friends.SendRequest': // Whether answers are right, only the server knows.
+      return request.answers?.length || pending.some((p) => p.user_id === request.user_id)
+        ? pending
+        : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];
+    default:
+      return pending;
+  }
+}
+
+export const pending = mine<readonly PendingFriend[]>({
+  key: 'pending friends',
+  first: [],
+  after,
+  events: ['FriendChanged'],
+  ask: (call) =>
+    everyPage(async (cursor) => {
+      const { requests: items = [], cursor: next } = await call('Friends.Requests', { cursor });
+      return { items, cursor: next };
+    }),
+});
+
+/** asking are those who wait for the person's answer, the latest first. */
+export const asking = () => pending.value.filter((p) => !p.sent).sort((a, b) => b.at! - a.at!);

@@ -1,0 +1,75 @@
+// Where the server asks how old people are, everybody can say that somebody is too young for it.
+
+import { useSignal } from '@preact/signals';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { post } from '../store/outbox.ts';
+import { nameOf, person } from '../store/state.ts';
+import { age } from './minor.ts';
+import { say } from './strings.ts';
+
+export * from './minor.ts';
+
+export const TooYoung = ({ id }: { id: string }) =>
+  age.value.asked ? (
+    <li>
+      <button class="wide" onClick={() => openSheet(reporting(id))}>
+        <Icon name="flag" />
+        {say.reportAge}
+      </button>
+    </li>
+  ) : null;
+
+const reporting = (user_id: string) => () => {
+  const [reason, state] = [useSignal(''), useSignal<'writing' | 'sending' | 'sent'>('writing')];
+  const send = (e: Event) => {
+    e.preventDefault();
+    state.value = 'sending';
+    post('Ages.Report', { user_id, reason: reason.value.trim() }).then(
+      () => {
+        state.value = 'sent';
+      },
+      () => {
+        state.value = 'writing';
+      },
+    ); // The page shows the server's sentence.
+  };
+  return (
+    <Sheet title={say.reportAge}>
+      {state.value === 'sent' ? (
+        <>
+          <p class="soft pad" role="status">
+            {say.ageReported}
+          </p>
+          <footer class="ends">
+            <button class="button main" autofocus onClick={closeSheet}>
+              {say.done}
+            </button>
+          </footer>
+        </>
+      ) : (
+        <form class="form" onSubmit={send}>
+          <p class="small soft">{say.reportAgeSays(nameOf(person(user_id)))}</p>
+          <label class="field">
+            <input
+              autofocus
+              placeholder={say.howYouKnow}
+              aria-label={say.howYouKnow}
+              dir="auto"
+              autocomplete="off"
+              value={reason.value}
+              onInput={(e) => {
+                reason.value = e.currentTarget.value;
+              }}
+            />
+          </label>
+          <footer class="ends">
+            <button class="button main" disabled={!reason.value.trim() || state.value === 'sending'}>
+              {say.report}
+            </button>
+          </footer>
+        </form>
+      )}
+    </Sheet>
+  );
+};

@@ -1,0 +1,67 @@
+// Pictures to choose from: a photo of the person's own, or one of the drawings that come with Kith.
+
+import { askFor } from '../files/picker.ts';
+import { Face } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { closeSheet, Sheet } from '../ui/sheet.tsx';
+import { me, nameOf, person } from '../store/state.ts';
+import { t } from '../i18n/all.ts';
+import { updateProfile } from './update.ts';
+
+const drawings = [
+  'maya',
+  'lev',
+  'priya',
+  'tomas',
+  'chen',
+  'wang',
+  'sam',
+  'ann',
+  'bob',
+  'cat',
+  'ines',
+  'zhou',
+  'dana',
+  'lin',
+  'nikos',
+  'mama',
+  'galya',
+  'bay',
+  'cove',
+  'dawn',
+  'dusk',
+  'night',
+  'ridge',
+  'harbour',
+  'library',
+].map((name) => `/art/${name}.svg`);
+
+export function Pictures() {
+  const now = person(me.value);
+  const choose = (avatar: string) => {
+    closeSheet();
+    void updateProfile({ avatar }).catch(() => {}); // The refusal is on the screen.
+  };
+  const upload = () =>
+    askFor('image/*', false, async ([photo]) => (await import('../files/crop.tsx')).cropAvatar(photo!));
+  return (
+    <Sheet title={t.choosePicture}>
+      <p class="pad">
+        <button class="button" onClick={upload}>
+          <Icon name="photo" small />
+          {t.uploadPhoto}
+        </button>
+      </p>
+      <div class="pictures scroll">
+        <button aria-pressed={!now.avatar} aria-label={t.noPicture} onClick={() => choose('')}>
+          <Face id={me.value} name={nameOf(now)} size={64} />
+        </button>
+        {drawings.map((d, i) => (
+          <button key={d} aria-pressed={now.avatar === d} aria-label={t.pictureNumber(i + 1)} onClick={() => choose(d)}>
+            <Face id={d} name="" picture={d} size={64} />
+          </button>
+        ))}
+      </div>
+    </Sheet>
+  );
+}

@@ -1,0 +1,127 @@
+// Where somebody signs in: on their first visit, and when the server has ended the connection
+// for good. The address still says where they were. What they have not sent stays, unless the device was signed out.
+
+import { useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { Welcome } from '../accounts/welcome.tsx';
+import { askWays, ways } from '../accounts/proofs.ts';
+import { ended, signedOut } from '../api/socket.ts';
+import { forget, keep, type Session } from '../api/session.ts';
+import { Logo } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { closeSheet, Sheets } from '../ui/sheet.tsx';
+import { endPush } from '../push/entry.ts';
+import { erase, retire } from '../store/persist.ts';
+import { me } from '../store/state.ts';
+import { start } from '../store/sync.ts';
+import { t } from '../i18n/all.ts';
+import { deleted, restricted, whyHere } from './close-codes.ts';
+
+const required = () => import('../legal/onboarding.tsx');
+
+export function Enter() {
+  const why = whyHere(ended.value);
+  useEffect(() => {
+    if (why === 'expired' || why === 'invalid') retire(); // With such a token it would never hear of a sign-out, or of what was deleted.
+    if (ended.value !== signedOut) return;
+    closeSheet();
+    void endPush();
+    forget(); // Somebody else may have the device now.
+    void erase();
+  }, [ended.value]);
+  useEffect(() => void askWays(), []);
+  useEffect(() => {
+    const timer = ways.value?.offline ? setTimeout(askWays, 3000) : undefined;
+    return () => clearTimeout(timer);
+  }, [ways.value]);
+  if (ended.value === restricted)
+    return (
+      <>
+        <main class="nothing enter whole">
+          <Logo />
+          <Lazy load={required} what="Required" />
+        </main>
+        <Sheets />
+      </>
+    );
+  if (!me.value && location.hash === deleted)
+    return (
+      <main class="nothing enter whole">
+        <Logo />
+        <h1>{t.wasDeleted}</h1>
+        <p class="soft">{t.wasDeletedSays}</p>
+      </main>
+    );
+  if (!ways.value) return null;
+  const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };
+  return (
+    <main class="nothing enter whole">
+      <Logo />
+      {link && ways.value.url ? (
+        <Welcome title={title} says={says} enter={enter} />
+      ) : (
+        <>
+          <h1>{title}</h1>
+          {says && <p class="soft">{says}</p>}
+          {ways.value.offline ? (
+            <p class="soft" role="status">
+              {t.offline}
+            </p>
+          ) : link ? (
+            <Link />
+          ) : (
+            <button class="button main" autofocus onClick={() => location.reload()}>
+              {t.connectAgain}
+            </button>
+          )}
+        </>
+      )}
+      <Sheets />
+    </main>
+  );
+}
+
+function enter(next: Session) {
+  if (me.value)
+    location.reload(); // Nothing of whoever was here before is left in the page.
+  else void start(next);
+}
+
+/** Link takes a sign-in link, or the token in it. */
+function Link() {
+  const text = useSignal('');
+  const wrong = useSignal(false);
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current!.focus(), []);
+  const send = (e: Event) => {
+    e.preventDefault();
+    const next = keep(text.value);
+    wrong.value = !next;
+    if (next) enter(next);
+  };
+  return (
+    <form onSubmit={send}>
+      <label class="field">
+        <input
+          type="text"
+          ref={field}
+          autocomplete="off"
+          spellcheck={false}
+          placeholder={t.signInLink}
+          aria-label={t.signInLink}
+          aria-describedby="link-help"
+          aria-invalid={wrong.value}
+          value={text.value}
+          onInput={(e) => {
+            text.value = e.currentTarget.value;
+            wrong.value = false;
+          }}
+        />
+      </label>
+      <button class="button main">{t.continue}</button>
+      <p class={`small ${wrong.value ? 'wrong' : 'soft'}`} id="link-help" role="status">
+        {wrong.value ? t.noLink : t.signInHelp}
+      </p>
+    </form>
+  );
+}

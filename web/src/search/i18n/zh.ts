@@ -1,0 +1,31 @@
+import { chinese } from '../../i18n/plural.ts';
+import type { Words } from './en.ts';
+
+export const zh: Words = {
+  filters: '筛选消息',
+  filter: {
+    within: { name: '范围', any: '所有聊天' },
+    from: { name: '发送者', any: '任何人' },
+    kind: { name: '类型', any: '所有类型' },
+    when: { name: '时间', any: '任何时间' },
+  },
+  kinds: { IMAGE: '照片', VIDEO: '视频', FILE: '文件', LINK: '链接', VOICE: '语音消息', LOCATION: '位置' },
+  periods: { week: '最近 7 天', month: '最近 30 天', earlier: '更早' },
+
+  places: '群组、频道和部落',
+  found: chinese('# 个结果'),
+  forgiven: '没有完全匹配的消息，以下消息含有相近的词。',
+  comment: '评论',
+  olderComments: '较早帖子下的评论未被搜索。请在其所在部落或主页的帖子中搜索。',
+  unindexed: chinese('约有 # 条消息暂时还搜索不到。'),
+  offline: '没有网络时，只能搜索聊天的名称。',
+  failed: '搜索失败。',
+  tryOther: '试试其他关键词，或减少筛选条件。',
+  inOneChat: '你想找什么？',
+  inOneChatSays: '输入关键词，或选择发送者或类型。加上 "引号" 可以精确查找。',
+
+  often: '常联系的人',
+  forget: (name) => `不再推荐${name}`,
+  suggest: '推荐常联系的人',
+  suggestSays: '只有你能看到。关闭后，这个列表会被删除。',
+};

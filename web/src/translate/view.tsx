@@ -1,0 +1,169 @@
+// A translation or a transcript below its message, and the line above a chat that is being translated.
+
+import { signal, useSignal } from '@preact/signals';
+import { useEffect, useRef } from 'preact/hooks';
+import { call, open, type Refused } from '../api/socket.ts';
+import type { Content } from '../api/types.gen.ts';
+import { captionOf } from '../files/content.ts';
+import { Icon } from '../ui/icons.tsx';
+import { t } from '../i18n/index.ts';
+import { sentence, toggle } from './consent.tsx';
+import { fetchResult, into, results } from './requests.ts';
+import './translate.css';
+import { named, say } from './strings.ts';
+
+export { toggle };
+
+/** stopped says why chats are not translated any further. It is said once, and not below each message. */
+const stopped = signal('');
+
+interface Props {
+  conversation: number;
+  seq: number;
+  content: Content;
+  chosen: boolean; // The person has asked for this message, and not only for its chat. Otherwise nothing is shown but a result.
+}
+
+export function Translated({ conversation, seq, content, chosen }: Props) {
+  const to = content.voice ? '' : into.value;
+  const has = content.voice ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
+  const box = useRef<HTMLDivElement>(null);
+  const failed = useSignal<Refused | undefined>(undefined);
+  const turn = useSignal(0); // It changes when there is a result, and to try again.
+  const known = results.get(content);
+  const result = known?.into === to ? known : undefined;
+  const paused = !chosen && (Boolean(stopped.value) || !open.value);
+  void turn.value;
+  useEffect(() => {
+    if (!has || result || paused) return;
+    let [here, seen, busy] = [true, false, false];
+    const wanted = () => here && (seen || chosen);
+    const ask = async () => {
+      busy = true;
+      try {
+        const got = await fetchResult({ conversation_id: conversation, seq }, to, wanted);
+        busy = false;
+        if (got && here) {
+          results.set(content, { ...got, into: to });
+          busy = true;
+          turn.value++;
+        }
+      } catch (error) {
+        const no = error as Refused;
+        if (here && chosen) failed.value = no;
+        else if (
+          here &&
+          (no.passing || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
+        )
+          stopped.value = sentence(no);
+      }
+    };
+    failed.value = undefined;
+    const sight = new IntersectionObserver((changes) => {
+      seen = changes.at(-1)!.isIntersecting;
+      if (wanted() && !busy) void ask();
+    });
+    sight.observe(box.current!.parentElement!);
+    return () => {
+      here = false;
+      sight.disconnect();
+    };
+  }, [content, to, chosen, paused, turn.value]);
+
+  if (!has || (!chosen && !result?.text)) return <div ref={box} hidden />;
+  const words = content.voice ? say.voice : say.text;
+  return (
+    <div ref={box} class="translated" role={chosen ? 'status' : undefined}>
+      {result?.text ? (
+        <p dir="auto" lang={to || undefined}>
+          {result.text}
+        </p>
+      ) : result ? (
+        <p class="soft">{words.empty}</p>
+      ) : failed.value ? (
+        <p class="soft refused">
+          {sentence(failed.value)}{' '}
+          {failed.value.passing && (
+            <button
+              onClick={() => {
+                turn.value++;
+              }}
+            >
+              {t.tryAgain}
+            </button>
+          )}
+        </p>
+      ) : (
+        <p class="soft">
+          <span class="dots">
+            <i />
+            <i />
+            <i />
+          </span>{' '}
+          {words.working}
+        </p>
+      )}
+      {(result ?? failed.value) &&
+        (to ? (
+          <button
+            class="how"
+            tabIndex={chosen ? 0 : -1}
+            aria-haspopup="dialog"
+            onClick={() => void toggle(`${conversation}/${seq}`, false, true)}
+          >
+            <Icon name="globe" small />
+            {result?.text ? say.made(result.from && named(result.from), named(to)) : named(to)}
+          </button>
+        ) : (
+          result?.text && (
+            <span class="how">
+              <Icon name="mic" small />
+              {say.heard}
+            </span>
+          )
+        ))}
+    </div>
+  );
+}
+
+/** agreed tells a consent that has ended from an author who does not allow it, which is about one message only. */
+const agreed = () =>
+  call('Consents.List', {}).then(
+    ({ consents }) => consents?.some((c) => c.purpose === 'translation' && c.given),
+    () => true,
+  );
+
+/** The server translates no text of more than 5,000 characters. */
+const isLong = (content: Content) => [...(content.text?.text ?? '')].length > 5000;
+
+export function Translating({ conversation }: { conversation: number }) {
+  useEffect(() => {
+    stopped.value = '';
+  }, [conversation, into.value, open.value]);
+  return (
+    <p class="kept small translating">
+      <Icon name={stopped.value ? 'warn' : 'globe'} small />
+      <span class="refused soft" role="status">
+        {stopped.value || say.translating}
+      </span>
+      {stopped.value ? (
+        <button
+          class="value"
+          onClick={() => {
+            stopped.value = '';
+          }}
+        >
+          {t.tryAgain}
+        </button>
+      ) : (
+        <button class="value" aria-haspopup="dialog" onClick={() => void toggle(`${conversation}`, false, true)}>
+          {into.value ? named(into.value) : say.into}
+          <Icon name="down" small />
+        </button>
+      )}
+      <button class="icon" aria-label={t.originalOnly} onClick={() => void toggle(`${conversation}`)}>
+        <Icon name="x" small />
+      </button>
+    </p>
+  );
+}

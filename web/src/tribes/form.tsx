@@ -1,0 +1,237 @@
+// Founding a tribe, and changing what it says about itself: the same form.
+
+import { useSignal } from '@preact/signals';
+import { open, type Refused } from '../api/socket.ts';
+import type { GetTribeResponse, JoinRule } from '../api/types.gen.ts';
+import { askFor } from '../files/picker.ts';
+import { examine } from '../files/inspect.ts';
+import { useAddress } from '../files/common.tsx';
+import { postWith } from '../files/send.ts';
+import { say as ofFiles } from '../files/strings.ts';
+import type { Point } from '../ui/geo.ts';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { Choice, Radio, Switch } from '../ui/rows.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { tagsIn } from '../nearby/tags.ts';
+import { go, toTribe } from '../route.ts';
+import { post, refusal } from '../store/outbox.ts';
+import { t } from '../i18n/all.ts';
+import { Cover, sentence } from './common.tsx';
+import { say } from './strings.ts';
+
+export const found = () => openSheet(() => <Form />);
+export const change = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
+
+/** What the server takes. */
+const longest = { name: 100, description: 1000, announcement: 512, tags: 320, question: 300, rules: 4000 };
+
+const visibilities = ['PUBLIC', 'LISTED', 'HIDDEN'] as const;
+type Visibility = (typeof visibilities)[number];
+
+/** joinRules are the ways in that fit a visibility, the usual one first. */
+const joinRules: Record<Visibility, Exclude<JoinRule, 'JOIN_RULE_UNSPECIFIED'>[]> = {
+  PUBLIC: ['OPEN', 'BY_REQUEST', 'INVITED'],
+  LISTED: ['BY_REQUEST', 'INVITED'],
+  HIDDEN: ['INVITED'],
+};
+
+const fieldsOf = ({
+  name = '',
+  description = '',
+  announcement = '',
+  tags = [],
+  question = '',
+  rules = '',
+  home = '',
+  visibility = 'HIDDEN',
+  join_rule = 'INVITED',
+}: GetTribeResponse = {}) => ({
+  name,
+  description,
+  announcement,
+  tags: tags.join(', '),
+  question,
+  rules,
+  home,
+  visibility: visibility as Visibility,
+  join_rule,
+});
+type Fields = ReturnType<typeof fieldsOf>;
+
+/** save sends only what was changed, because the rights for the fields differ, and somebody else may have changed others. */
+async function save(
+  old: GetTribeResponse | undefined,
+  { announcement, ...now }: Fields,
+  cover: File | null | undefined,
+): Promise<number> {
+  const all = {
+    ...now,
+    name: now.name.trim(),
+    description: now.description.trim(),
+    question: now.question.trim(),
+    rules: now.rules.trim(),
+  };
+  const [tags, before] = [[...new Set(tagsIn(now.tags))], fieldsOf(old)];
+  const { tags: retagged, ...changed }: Partial<Fields> = Object.fromEntries(
+    Object.entries(all).filter(([key, value]) => value !== before[key as keyof Fields]),
+  );
+  const conversation_id = old?.conversation_id ?? (await post('Tribes.Create', { ...all, tags })).conversation_id!;
+  if (old)
+    await post('Tribes.Change', {
+      conversation_id,
+      ...changed,
+      ...(changed.visibility && { join_rule: now.join_rule }),
+      ...(retagged !== undefined && { tags: { tags } }),
+      ...(cover === null && { cover: '' }),
+    });
+  if (announcement !== before.announcement)
+    await post('Groups.Change', { conversation_id, announcement: announcement.trim() });
+  if (cover) postWith('Tribes.Change', (add) => ({ conversation_id, cover: add(cover, cover.name).ref }));
+  return conversation_id;
+}
+
+function Form({ old }: { old?: GetTribeResponse }) {
+  const fields = useSignal(fieldsOf(old));
+  const cover = useSignal<File | null | undefined>(undefined); // null: the old one goes.
+  const [busy, locating, wrong] = [useSignal(false), useSignal(false), useSignal('')];
+  const now = fields.value;
+  const set = (what: Partial<Fields>) => {
+    [fields.value, wrong.value] = [{ ...fields.value, ...what }, ''];
+  };
+  const submit = async (e: Event) => {
+    e.preventDefault();
+    if (busy.value) return;
+    busy.value = true;
+    try {
+      const conversation = await save(old, now, cover.value);
+      closeSheet();
+      if (!old) go(toTribe(conversation));
+    } catch (no) {
+      [busy.value, wrong.value, refusal.value] = [false, sentence((no as Refused).message), ''];
+    }
+  };
+  const choose = () =>
+    askFor('image/*', false, async ([file]) => {
+      if ((await examine(file!)).kind === 'picture') cover.value = file;
+      else wrong.value = ofFiles.noPicture;
+    });
+  const locate = async (on: boolean, point?: Required<Point>) => {
+    locating.value = on;
+    if (!on) return set({ home: '' });
+    const home = await import('./home-area.ts').then((m) => m.here(point)).catch(() => '');
+    if (!locating.value) return; // They have turned it off meanwhile.
+    set({ home });
+    [locating.value, wrong.value] = [false, home ? '' : say.noFix];
+  };
+  const field = (key: keyof typeof longest, name: string, rows?: number) => {
+    const input = {
+      dir: 'auto' as const,
+      maxLength: longest[key],
+      value: now[key],
+      onInput: (e: Event) => set({ [key]: (e.currentTarget as HTMLInputElement).value }),
+    };
+    const box = rows ? (
+      <span class="field tall">
+        <textarea rows={rows} {...input} />
+      </span>
+    ) : (
+      <span class="field">
+        <input autofocus={key === 'name'} {...input} />
+      </span>
+    );
+    return (
+      <label class="labelled">
+        <span class="small soft">{name}</span>
+        {box}
+      </label>
+    );
+  };
+  const covered = cover.value ?? (cover.value === undefined && old?.cover);
+  return (
+    <Sheet title={old ? say.editTribe : say.found}>
+      <form class="form scroll founding" onSubmit={(e) => void submit(e)}>
+        <Cover
+          tribe={{ ...old, ...(cover.value === null && { cover: undefined }) }}
+          instead={useAddress(cover.value ?? undefined)}
+        >
+          <span class="acts">
+            <button type="button" class="button little" onClick={choose}>
+              <Icon name="photo" small />
+              {covered ? say.changeCover : say.addCover}
+            </button>
+            {covered && (
+              <button
+                type="button"
+                class="button little"
+                aria-label={say.removeCover}
+                onClick={() => {
+                  cover.value = old?.cover ? null : undefined;
+                }}
+              >
+                <Icon name="bin" small />
+              </button>
+            )}
+          </span>
+        </Cover>
+        {field('name', t.name)}
+        {field('description', t.announcement, 2)}
+        {old && field('announcement', say.announcementField, 2)}
+        {field('tags', say.tags)}
+        {field('rules', say.rulesField, 2)}
+        {(!old || old.rights?.includes('CHANGE_SETTINGS')) && (
+          <>
+            <h3>{say.whoFinds}</h3>
+            <ul class="rows">
+              {visibilities.map((v) => (
+                <Radio
+                  key={v}
+                  group="visibility"
+                  name={say.visibilities[v]}
+                  hint={say.visibilitySays[v]}
+                  on={now.visibility === v}
+                  choose={() => set({ visibility: v, join_rule: joinRules[v][0] })}
+                />
+              ))}
+              <Choice<JoinRule>
+                name={say.howToJoin}
+                now={now.join_rule}
+                among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])}
+                set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })}
+              />
+              {now.join_rule === 'BY_REQUEST' && <li>{field('question', say.questionField)}</li>}
+              <Switch
+                name={say.home}
+                hint={say.homeSays}
+                on={Boolean(now.home) || locating.value}
+                set={(on) => void locate(on)}
+              />
+              {!now.home && (
+                <li>
+                  <Lazy
+                    load={() => import('../towns/picker.tsx')}
+                    what="Where"
+                    props={{ choose: (town) => void locate(true, town) }}
+                    quiet
+                  />
+                </li>
+              )}
+            </ul>
+          </>
+        )}
+        <footer class="ends">
+          <p class="small wrong grow" role="alert">
+            {wrong.value}
+          </p>
+          <button
+            class="button main"
+            disabled={!open.value || locating.value || now.name.trim().length < 2}
+            aria-disabled={busy.value}
+          >
+            {old ? t.save : t.create}
+          </button>
+        </footer>
+      </form>
+    </Sheet>
+  );
+}

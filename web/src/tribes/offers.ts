@@ -1,6 +1,0 @@
-// Whether this server has discovery. It asks for the consents of discovery only if it has.
-
-import { computed } from '@preact/signals';
-import { purposes } from '../translate/own.ts';
-
-export const discovers = computed(() => !purposes.value.length || purposes.value.includes('listed_page'));

@@ -1,0 +1,55 @@
+// A post that somebody has shared in a chat. The message has only its address, and each reader asks for it.
+
+import type { SharedPost as Address } from '../api/types.gen.ts';
+import { itemsOf } from '../files/content.ts';
+import { useFile } from '../files/fetch.ts';
+import { PersonFace } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
+import { Lazy } from '../ui/lazy.tsx';
+import { meetupOf, gist } from '../messages/preview.ts';
+import { Origin } from '../messages/origin.tsx';
+import { toPost } from './common.tsx';
+import { authorOf, usePost } from './post.tsx';
+import { say } from './strings.ts';
+
+export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
+  const [{ value: item }] = usePost(conversation_id, seq);
+  const ref = itemsOf(item?.content)[0]?.image?.media?.ref;
+  const { url } = useFile(ref?.startsWith('kith-') ? { ref, conversation_id, seq } : undefined, 'small');
+  if (!item)
+    return item === null ? (
+      <p class="handed soft">
+        <Icon name="lock" />
+        <span class="grow">
+          <b>{say.notForYou}</b>
+          <span class="small">{say.notForYouSays}</span>
+        </span>
+      </p>
+    ) : null;
+  if (meetupOf(item))
+    return (
+      <Lazy
+        load={() => import('../meetups/preview.tsx')}
+        what="SharedMeetup"
+        props={{ conversation: conversation_id, seq, plain: gist(item) }}
+        quiet
+      />
+    );
+  return (
+    <a class="handed" href={toPost(item)} tabIndex={-1}>
+      <span class="grow">
+        <span class="author small">
+          <PersonFace id={item.by ?? ''} size={20} />
+          <b class="cut" dir="auto">
+            {[authorOf(item), item.tribe].filter(Boolean).join(' · ')}
+          </b>
+        </span>
+        <span class="three" dir="auto">
+          <Origin of={item} inline />
+          {gist(item)}
+        </span>
+      </span>
+      {url && <img src={url} alt="" />}
+    </a>
+  );
+}

@@ -1,0 +1,19 @@
+// What the operator of the server says about a person, next to their name.
+
+import type { PersonItem } from '../api/types.gen.ts';
+import { t } from '../i18n/index.ts';
+import { Icon } from './icons.tsx';
+
+export type Marked = Exclude<NonNullable<PersonItem['mark']>, 'MARK_UNSPECIFIED'>;
+const icons = { VERIFIED: 'verified', STAFF: 'staff', SCAM: 'warn', FAKE: 'warn', ASSISTANT: 'ask' } as const;
+
+export function Mark({ of }: { of?: PersonItem }) {
+  const mark = of?.assistant ? 'ASSISTANT' : (of?.mark as Marked | undefined);
+  if (!mark) return null;
+  return (
+    <span class={icons[mark] === 'warn' ? 'mark bad' : 'mark'} title={t.marks[mark]}>
+      <Icon name={icons[mark]} small />
+      <span class="sr">{t.marks[mark]}</span>
+    </span>
+  );
+}

@@ -1,0 +1,59 @@
+// Screens that are loaded when they are first opened. Until then, and only after a moment,
+// the page says that it is loading.
+
+import { signal, useSignal } from '@preact/signals';
+import type { ComponentType } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { refusal } from '../store/outbox.ts';
+import { t } from '../i18n/index.ts';
+import { Icon } from './icons.tsx';
+
+interface Props<M, K extends keyof M> {
+  load: () => Promise<M>;
+  what: K;
+  props?: M[K] extends ComponentType<infer P> ? P : never;
+  quiet?: boolean; // It is a small part of a screen, without room to say that it could not be loaded.
+}
+
+export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({
+  load,
+  what,
+  props,
+  quiet,
+}: Props<M, K>) {
+  const key = `${what}`;
+  const failed = useSignal(false);
+  useEffect(() => {
+    if (!loaded.value.has(key))
+      load().then(
+        (m) => {
+          loaded.value = new Map(loaded.value).set(key, m[what] as ComponentType);
+        },
+        () => {
+          failed.value = true;
+        },
+      );
+  }, [key]);
+  const Screen = loaded.value.get(key) as ComponentType<object> | undefined;
+  if (Screen) return <Screen {...(props ?? {})} />;
+  return failed.value && !quiet ? (
+    <div class="nothing bad grow">
+      <Icon name="warn" />
+      <h2>{t.notLoaded}</h2>
+      <p class="small soft">{t.notLoadedWhy}</p>
+    </div>
+  ) : null;
+}
+
+const loaded = signal<ReadonlyMap<string, ComponentType>>(new Map());
+
+// Menus and sheets are loaded by a click. If that fails and nobody has caught it, the page says so.
+let unloaded: unknown;
+addEventListener('vite:preloadError', (event) => {
+  unloaded = (event as Event & { payload: unknown }).payload;
+});
+addEventListener('unhandledrejection', (event) => {
+  if (event.reason !== unloaded) return;
+  event.preventDefault();
+  refusal.value = t.notLoadedWhy;
+});

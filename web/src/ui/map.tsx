@@ -1,0 +1,43 @@
+// What maps share: their ground, its size, and their scale.
+
+import { useSignal } from '@preact/signals';
+import type { RefObject } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { language } from '../i18n/index.ts';
+import './map.css';
+
+/** useSize returns the width and the height of an element, in px. */
+export function useSize(box: RefObject<HTMLElement | null>) {
+  const size = useSignal<readonly [number, number]>([0, 0]);
+  useLayoutEffect(() => {
+    const watch = new ResizeObserver(([entry]) => {
+      size.value = [entry!.contentRect.width, entry!.contentRect.height];
+    });
+    watch.observe(box.current!);
+    return () => watch.disconnect();
+  }, []);
+  return size.value;
+}
+
+/** round returns the longest round distance, in km, that has room in `most` px. */
+export function round(perKm: number, most: number) {
+  const power = 10 ** Math.floor(Math.log10(most / perKm));
+  return power * ([5, 2].find((n) => n * power * perKm <= most) ?? 1);
+}
+
+export function Ruler({ perKm, most }: { perKm: number; most: number }) {
+  const km = round(perKm, most);
+  return (
+    <span class="ruler tiny" aria-hidden="true">
+      <i style={{ width: `${km * perKm}px` }} />
+      {distance(km)}
+    </span>
+  );
+}
+
+export const distance = (km: number, digits = km < 10 ? 1 : 2) =>
+  (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, {
+    style: 'unit',
+    unit: km < 0.8 ? 'meter' : 'kilometer',
+    maximumSignificantDigits: digits,
+  });

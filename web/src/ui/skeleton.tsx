@@ -1,0 +1,31 @@
+// The shape of people who are still being asked for: only after a moment, and without movement.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { t } from '../i18n/all.ts';
+
+const patience = 300;
+
+export function Wait() {
+  const late = useSignal(false);
+  useEffect(() => {
+    const timer = setTimeout(() => {
+      late.value = true;
+    }, patience);
+    return () => clearTimeout(timer);
+  }, []);
+  if (!late.value) return null;
+  return (
+    <>
+      {[0, 1, 2].map((i) => (
+        <li key={i} class="wait" aria-busy="true" aria-label={t.loading}>
+          <span class="face" />
+          <span class="two grow">
+            <i />
+            <i />
+          </span>
+        </li>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,141 @@
+// A push service on this machine, in place of the browser maker's. The server, the encryption and the service worker are
+// real. Only the browser's way to its maker is replaced: subscribing, and handing a push to the worker.
+
+import assert from 'node:assert/strict';
+import { createECDH, createPublicKey, randomBytes, verify } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import ece from 'http_ece';
+
+export class Pushes {
+  /** subscription is the one that the browser has, if any. */
+  subscription;
+  #failures = [];
+
+  /** serve becomes the push service of somebody's browser, from their next page on. */
+  static async serve(person) {
+    const pushes = new Pushes();
+    pushes.server = createServer((request, reply) =>
+      pushes
+        .#take(request)
+        .catch((error) => {
+          pushes.#failures.push(error);
+          return 400;
+        })
+        .then((status) => reply.writeHead(status).end()),
+    );
+    await once(pushes.server.listen(0, '127.0.0.1'), 'listening');
+    pushes.origin = `http://127.0.0.1:${pushes.server.address().port}`;
+    await person.context.exposeFunction('pushService', (what, key) => pushes.#asked(what, key));
+    await person.context.addInitScript(standIn);
+    await person.canWorkAlone();
+    await pushes.#attach(person);
+    return pushes;
+  }
+
+  /** attach finds the worker. Chromium takes orders only through a tab, so an empty one stays open. */
+  async #attach({ context, link }) {
+    this.browser = await context.newCDPSession(await context.newPage());
+    const found = new Promise((resolve) =>
+      this.browser.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
+        const own = registrations.find((r) => r.scopeURL === `${link.url}/`);
+        if (own) resolve({ origin: link.url, registrationId: own.registrationId });
+      }),
+    );
+    await this.browser.send('ServiceWorker.enable');
+    this.registration = await found;
+    this.worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
+    // Chromium removes a notification by itself after some seconds, which would look like a take-back. Here they stay.
+    await this.worker.evaluate(() => {
+      const show = registration.showNotification.bind(registration);
+      registration.showNotification = (title, options) => show(title, { ...options, requireInteraction: true });
+    });
+  }
+
+  #asked(what, key) {
+    if (what === 'unsubscribe') this.subscription = undefined;
+    if (what === 'subscribe') {
+      const secret = createECDH('prime256v1');
+      const keys = { p256dh: secret.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') };
+      this.subscription = { endpoint: `${this.origin}/${randomBytes(8).toString('hex')}`, keys, key, secret };
+    }
+    return this.subscription && { ...this.subscription, secret: undefined };
+  }
+
+  /** take answers the server with a status, as RFC 8030 says. */
+  async #take(request) {
+    const body = await buffer(request);
+    const { endpoint, keys, key, secret } = this.subscription ?? {};
+    if (this.origin + request.url !== endpoint) return 410;
+    checkVapid(request.headers.authorization, Buffer.from(key), this.origin);
+    assert.match(request.headers.ttl, /^\d+$/);
+    assert.equal(request.headers['content-encoding'], 'aes128gcm');
+    const data = ece.decrypt(body, { version: 'aes128gcm', privateKey: secret, authSecret: keys.auth }).toString();
+    await this.browser.send('ServiceWorker.deliverPushMessage', { ...this.registration, data }).catch(() => {}); // The story has ended. If not, it misses the push.
+    return 201;
+  }
+
+  /** shown returns the notifications on the screen, as "title: body". It waits for its turn, like a page: see src/push/types.ts. */
+  async shown() {
+    if (this.#failures.length) throw this.#failures[0];
+    return this.worker.evaluate(() =>
+      navigator.locks.request('kith-notifications', async () =>
+        (await registration.getNotifications()).map((n) => `${n.title}: ${n.body}`).sort(),
+      ),
+    );
+  }
+
+  /** click clicks the only notification. Browsers let only a real click focus a tab, so that is not tested. */
+  click() {
+    return this.worker.evaluate(async () => {
+      const [notification] = await registration.getNotifications();
+      dispatchEvent(
+        Object.assign(new NotificationEvent('notificationclick', { notification }), {
+          waitUntil: (done) => done.catch(() => {}),
+        }),
+      );
+    });
+  }
+
+  async stop() {
+    this.server.closeAllConnections();
+    await new Promise((resolve) => this.server.close(resolve));
+  }
+}
+
+/** checkVapid checks that a push is from the server with whose key the browser has subscribed: RFC 8292. */
+function checkVapid(authorization, key, origin) {
+  const [, head, claims, signature, k] = /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(authorization);
+  assert.equal(k, key.toString('base64url'));
+  const jwk = {
+    kty: 'EC',
+    crv: 'P-256',
+    x: key.subarray(1, 33).toString('base64url'),
+    y: key.subarray(33).toString('base64url'),
+  };
+  const signer = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' };
+  assert.ok(
+    verify('sha256', Buffer.from(`${head}.${claims}`), signer, Buffer.from(signature, 'base64url')),
+    'the signature of the push is wrong',
+  );
+  const { aud, exp } = JSON.parse(Buffer.from(claims, 'base64url'));
+  assert.equal(aud, origin);
+  assert.ok(exp * 1000 > Date.now() && exp * 1000 <= Date.now() + 86_400_000, `the signature ends at ${exp}`);
+}
+
+/** standIn runs in the page, and leads its subscriptions to this service. */
+function standIn() {
+  if (!globalThis.PushManager) return;
+  const subscription = (s) =>
+    s
+      ? {
+          options: { applicationServerKey: Uint8Array.from(s.key).buffer },
+          toJSON: () => ({ endpoint: s.endpoint, keys: s.keys }),
+          unsubscribe: () => pushService('unsubscribe'),
+        }
+      : null;
+  PushManager.prototype.getSubscription = async () => subscription(await pushService('get'));
+  PushManager.prototype.subscribe = async ({ applicationServerKey }) =>
+    subscription(await pushService('subscribe', [...applicationServerKey]));
+}

@@ -1,0 +1,387 @@
+// The people of the tests, what they do in their browsers, and what they see there. Things
+// are found as a screen reader finds them: by role and name.
+
+import { spawnSync } from 'node:child_process';
+import assert from 'node:assert/strict';
+import { chromium } from 'playwright-core';
+import { Link } from './proxy.mjs';
+import { Server } from './server.mjs';
+
+/** patience is how long a person waits for what should happen, in ms. Only a failing test waits that long. */
+const patience = 40_000;
+
+/** Each window of Chromium would load pages for its own address bar. The others are in Playwright's list, which this one replaces. */
+const unwanted = [
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxFullPopup',
+  'InitialWebUI',
+  'WebUIReloadButton',
+  'PreloadTopChromeWebUI',
+  'SpareRendererForSitePerProcess',
+  'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'AvoidCorsURLLoaderRestartOnRedirect',
+  'DestroyProfileOnBrowserClose',
+  'HttpsUpgrades',
+  'HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay',
+  'MediaRouter',
+  'PaintHolding',
+  'ThirdPartyStoragePartitioning',
+  'Translate',
+  'OptimizationHints',
+  'NetworkTimeServiceQuerying',
+  'AimEnabled',
+];
+
+const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
+
+function launch(executablePath) {
+  assert.ok(executablePath, 'chromium is not installed');
+  const args = ['--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${unwanted}`];
+  return chromium.launch({ executablePath, args, chromiumSandbox: false }); // Containers often forbid the sandbox.
+}
+
+/** The headless shell always denies notifications and the microphone, so it can test neither granting nor denying them. */
+const needsFullBrowser = ({ permissions } = {}) =>
+  permissions?.length === 0 || permissions?.some((p) => p === 'notifications' || p === 'microphone');
+
+/** What all stories share: one browser and one server. Each story has people of its own. */
+export const shared = {
+  /** With preferShell, start uses Chromium's headless shell if it is installed: it needs about a fifth less CPU time. */
+  async start({ preferShell = false } = {}) {
+    this.server = await Server.start(
+      'tenants.demo.policy.revoke_direct_by_either=true',
+      'tenants.demo.policy.revoke_window_direct=unlimited',
+      'tenants.demo.push.insecure_endpoints=true',
+      'tenants.demo.push.wait=100ms',
+    );
+    const shell = preferShell && which('chromium-headless-shell');
+    this.browser = await (shell ? launch(shell) : this.fullBrowser());
+  },
+  fullBrowser() {
+    return (this.full ??= launch(which('chromium')));
+  },
+  /** context opens a browser with nothing in it. Its worker waits for canWorkAlone, unless the settings speak of it. */
+  async context(settings) {
+    const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
+    const context = await browser.newContext({
+      viewport: { width: 1280, height: 800 },
+      locale: 'en',
+      ...settings,
+    });
+    context.setDefaultTimeout(patience);
+    if (!settings?.serviceWorkers) await context.addInitScript(holdWorker);
+    return context;
+  },
+  async stop() {
+    for (const browser of new Set([this.browser, await this.full])) await browser?.close();
+    await this.server?.stop();
+  },
+};
+
+let worlds = 0;
+let groups = 0;
+
+/** A World has the people of one story. */
+export class World {
+  number = ++worlds;
+  people = [];
+
+  /** person signs somebody in, in a browser of their own. settings are those of Playwright's newContext. */
+  async person(name, settings) {
+    return this.#browsing(await this.reader(name), settings);
+  }
+
+  /** visitor is like person for ann, bob or cat of a town, which is the story's own server. */
+  visitor(name, settings) {
+    const person = new Person(name, name.toLowerCase(), this.server);
+    this.people.push(person);
+    return this.#browsing(person, settings);
+  }
+
+  async #browsing(person, settings) {
+    person.link = await Link.open(person.server.port);
+    person.context = await shared.context(settings);
+    person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
+    person.context.on('console', (m) => {
+      if (m.type() === 'error') person.errors.push(m.text());
+    });
+    person.context.on('weberror', (e) => person.errors.push(String(e.error().stack)));
+    await person.comes();
+    return person;
+  }
+
+  /** reader is somebody without a browser: they act through the API alone. */
+  async reader(name) {
+    const person = new Person(name, `${name.toLowerCase()}-${this.number}`, this.server);
+    this.people.push(person);
+    await person.call('Profiles.Change', { request_id: 'name', first_name: name });
+    return person;
+  }
+
+  /** passerBy is a reader without a name. */
+  passerBy(i) {
+    return new Person('', `passer-${this.number}-${i}`);
+  }
+
+  /** direct lets two people know each other. */
+  async direct(one, other) {
+    await other.call('Directs.Open', { user_id: one.id });
+    const { conversation_id } = await one.call('Directs.Open', { user_id: other.id }); // This accepts the request.
+    // The conversation tells each of them a moment after its reply, and only then do their rules know each other.
+    for (const p of [one, other]) await p.isIn(conversation_id);
+    return conversation_id;
+  }
+
+  /** chat is how many stories begin: Ann has her chat with Bob open. He has no browser. */
+  async chat() {
+    const [ann, bob] = [await this.person('Ann'), await this.reader('Bob')];
+    const talk = await this.direct(ann, bob);
+    await ann.opens('Bob');
+    return { ann, bob, talk };
+  }
+
+  /** group makes a group. The first person is its owner. */
+  async group(name, owner, ...members) {
+    const { conversation_id } = await owner.call('Groups.Create', {
+      request_id: `group ${++groups}`,
+      name,
+      join_rule: 'OPEN',
+    });
+    return this.#filled(conversation_id, owner, members);
+  }
+
+  /** tribe is like group. about is the request of Tribes.Create. */
+  async tribe(about, owner, ...members) {
+    const { conversation_id } = await owner.call('Tribes.Create', { request_id: `tribe ${++groups}`, ...about });
+    return this.#filled(conversation_id, owner, members);
+  }
+
+  async #filled(conversation_id, owner, members) {
+    for (const m of members) await m.call('Groups.Join', { conversation_id });
+    for (const p of [owner, ...members]) await p.isIn(conversation_id);
+    return conversation_id;
+  }
+
+  /** pictured keeps what somebody sees in the folder PICTURES, if there is one: light, dark, and on a phone. */
+  async pictured({ page }, name) {
+    if (!process.env.PICTURES) return;
+    const size = page.viewportSize();
+    for (const [view, colorScheme, viewport] of [
+      ['phone', 'light', { width: 390, height: 780 }],
+      ['dark', 'dark', size],
+      ['light', 'light', size],
+    ]) {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(viewport);
+      await page.screenshot({ path: `${process.env.PICTURES}/${name}-${view}.png`, animations: 'disabled' });
+    }
+  }
+
+  /** end closes all browsers. It fails if a page has had errors, or has asked anybody but its server. */
+  async end() {
+    try {
+      await this.#close();
+    } finally {
+      await this.pushes?.stop();
+      await this.model?.stop();
+      await this.server?.stop();
+    }
+  }
+
+  async #close() {
+    for (const p of this.people.filter((p) => p.context)) {
+      // Browsers log each failed connection. A page whose network was cut can do nothing about it.
+      const errors = p.errors.filter(
+        (e) =>
+          (!p.link.wasDown || !/net::ERR_|closed before receiving a handshake|already in CLOSING/.test(e)) &&
+          !p.refusals.some((status) => e.includes(`a status of ${status}`)),
+      );
+      await p.context.close();
+      await p.link.close();
+      p.requests.delete(p.link.url);
+      assert.deepEqual([...p.requests], [], `${p.name}'s page asked other servers`);
+      assert.deepEqual(errors, [], `the console of ${p.name}'s page has errors`);
+    }
+  }
+}
+
+class Person {
+  requests = new Set(); // Origins of the addresses that their pages have asked.
+  errors = [];
+  refusals = []; // The statuses of HTTP that the story has them meet. Browsers log each.
+
+  constructor(name, id, server = shared.server) {
+    Object.assign(this, { name, id, server, token: server.token(id, 'another') });
+  }
+
+  call(method, request) {
+    return this.server.call(this.token, method, request);
+  }
+
+  /** says sends a message from another device. */
+  async says(conversation_id, text, more) {
+    return (await this.call('Messages.Send', { conversation_id, content: { text: { text } }, ...more })).seq;
+  }
+
+  /** dialog returns a conversation from the first page of their list, as the server has it. */
+  async dialog(conversation_id) {
+    return (await this.call('Dialogs.List')).dialogs?.find((d) => d.conversation_id === conversation_id);
+  }
+
+  /** isIn waits until a conversation has told them that they are in it. It does that a moment after its reply. */
+  async isIn(conversation_id) {
+    await until(true, async () => Boolean(await this.dialog(conversation_id)));
+  }
+
+  /** hasSide waits until a direct conversation has heard of their block ('CLOSED') or of its end (undefined). Their screen says so earlier. */
+  async hasSide(conversation_id, side) {
+    await until(side, async () => (await this.dialog(conversation_id)).side);
+  }
+
+  signInLink() {
+    return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`;
+  }
+
+  /** comes opens the client by the sign-in link. */
+  async comes() {
+    this.page = await this.context.newPage();
+    await this.page.goto(this.signInLink());
+    await this.page.getByRole('navigation', { name: 'Kith' }).waitFor();
+  }
+
+  /** leaves closes the page, without a word to the server. */
+  async leaves() {
+    await this.page.close();
+  }
+
+  /** keeps is all that their browser has stored, as text. */
+  keeps() {
+    return this.page.evaluate(stored);
+  }
+
+  get chats() {
+    return this.page.getByRole('region', { name: 'Chats' });
+  }
+  get log() {
+    return this.page.getByRole('log', { name: 'Messages' });
+  }
+  get field() {
+    return this.page.getByRole('textbox', { name: 'Message' });
+  }
+  get search() {
+    return this.page.getByRole('searchbox', { name: 'Search chats' });
+  }
+  row(chat) {
+    return this.chats.getByRole('link', { name: chat });
+  }
+
+  async opens(chat) {
+    await this.row(chat).click();
+    await this.page.getByRole('region', { name: chat }).waitFor();
+  }
+
+  async writes(text) {
+    await this.field.fill(text);
+    await this.field.press('Enter');
+  }
+
+  async sees(text) {
+    await this.log.getByText(text, { exact: true }).first().waitFor();
+  }
+  async seesNoMore(text) {
+    await this.log.getByText(text, { exact: true }).waitFor({ state: 'detached' });
+  }
+
+  /** chooses does something with a message, by its menu. */
+  async chooses(action, text) {
+    await this.log.getByText(text, { exact: true }).first().click({ button: 'right' });
+    await this.page.getByRole('menuitem', { name: action }).click();
+  }
+
+  async edits(text, to) {
+    await this.chooses('Edit', text);
+    await this.writes(to);
+  }
+
+  async answers(text, words) {
+    await this.chooses('Reply', text);
+    await this.writes(words);
+  }
+
+  async revokes(text) {
+    await this.chooses('Delete for everyone', text);
+    await this.page.getByRole('dialog').getByRole('button', { name: 'Delete for everyone' }).click();
+  }
+
+  async reacts(emoji, text) {
+    await this.log.getByText(text, { exact: true }).first().click({ button: 'right' });
+    await this.page.getByRole('button', { name: `React with ${emoji}` }).click();
+  }
+
+  /** begins writes something and does not send it. */
+  async begins(text) {
+    await this.field.pressSequentially(text);
+  }
+
+  /** canWorkAlone lets the worker fetch all files, and waits until the page needs no network to open again. */
+  async canWorkAlone() {
+    await this.page.evaluate(async () => {
+      dispatchEvent(new Event('install-worker'));
+      const { serviceWorker } = navigator;
+      if (!serviceWorker.controller)
+        await new Promise((resolve) => serviceWorker.addEventListener('controllerchange', resolve));
+    });
+  }
+
+  /** goesOffline cuts the network, and waits until the page knows it. */
+  async goesOffline() {
+    await this.canWorkAlone();
+    this.link.cut();
+    await this.page.getByText('Offline.').waitFor();
+  }
+
+  /** reads returns everything in the log that looks like this, in order. */
+  async reads(pattern) {
+    return (await this.log.innerText()).match(pattern) ?? [];
+  }
+}
+
+/** until waits until look returns what is wanted. */
+export async function until(want, look) {
+  const end = Date.now() + patience;
+  for (;;) {
+    const got = await look();
+    try {
+      return assert.deepEqual(got, want);
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+    await new Promise((resolve) => setTimeout(resolve, 50));
+  }
+}
+
+/** holdWorker runs in a page. The worker begins by fetching some hundred files, which would be a third of most stories. */
+function holdWorker() {
+  const { serviceWorker } = navigator;
+  if (!serviceWorker || serviceWorker.controller) return;
+  const register = serviceWorker.register.bind(serviceWorker);
+  const wanted = new Promise((resolve) => addEventListener('install-worker', resolve));
+  serviceWorker.register = (...what) => wanted.then(() => register(...what));
+}
+
+/** stored runs in a page, and returns everything that it keeps on the device. */
+async function stored() {
+  const done = (request) =>
+    new Promise((resolve) => {
+      request.onsuccess = () => resolve(request.result);
+    });
+  const all = [{ ...localStorage }, { ...sessionStorage }];
+  for (const { name } of await indexedDB.databases()) {
+    const db = await done(indexedDB.open(name));
+    for (const store of db.objectStoreNames) all.push(await done(db.transaction(store).objectStore(store).getAll()));
+    db.close();
+  }
+  return JSON.stringify(all);
+}

@@ -1,0 +1,211 @@
+// Locations in a chat: one point as a message, and a live location, of which nothing stays.
+
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { axe, barriers } from './accessibility.test.mjs';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+
+const home = { latitude: 48.861234, longitude: 2.336789, accuracy: 20 };
+const north = (metres) => ({ ...home, latitude: home.latitude + metres / 111_195 });
+
+/** counting runs in a page, and counts how often it asks where it is. */
+function counting() {
+  const ask = navigator.geolocation.getCurrentPosition.bind(navigator.geolocation);
+  globalThis.fixes = 0;
+  navigator.geolocation.getCurrentPosition = (got, failed, how) => {
+    globalThis.fixes++;
+    ask(got, failed, { ...how, maximumAge: 0 });
+  };
+}
+
+async function walker(world, name, geolocation, settings) {
+  const p = await world.person(name, {
+    geolocation,
+    permissions: ['geolocation'],
+    reducedMotion: 'reduce',
+    ...settings,
+  });
+  await p.context.addInitScript(counting);
+  await p.context.addInitScript({ path: axe });
+  await p.page.reload();
+  const presses = (label) => p.page.getByRole('button', { name: label }).first().click();
+  return Object.assign(p, {
+    presses,
+    strip: p.page.getByRole('complementary', { name: 'Live location' }),
+    fixes: () => p.page.evaluate(() => globalThis.fixes),
+    async locates(how) {
+      await p.page.locator('form').getByRole('button').first().click();
+      await p.page.getByRole('menuitem', { name: 'Location' }).click();
+      await presses(how);
+    },
+    async shares() {
+      await p.call('Consents.Give', { purpose: 'live_location', version: 1 });
+      await p.locates('Share my live location');
+      await p.log.getByRole('img', { name: /^Map.*You$/ }).waitFor();
+    },
+  });
+}
+
+async function two(world) {
+  const [ann, bob] = [await walker(world, 'Ann', home), await walker(world, 'Bob', north(2000))];
+  const talk = await world.direct(ann, bob);
+  await ann.says(talk, 'hello');
+  await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
+  return { ann, bob, talk };
+}
+
+/** A device sends a point every 10 s at most. */
+const slowly = { timeout: 30_000 };
+
+story('a location is sent as a message, and leads to a map only by a press', async (world) => {
+  const { ann, bob } = await two(world);
+  await ann.locates('Send where I am now');
+  await bob.sees('48.86123, 2.33679');
+  assert.match(
+    await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).getAttribute('href'),
+    /mlat=48.861234&mlon=2.336789&zoom=17/,
+  );
+  assert.equal(await bob.log.getByText('May be off').count(), 0);
+  await ann.context.setGeolocation({ ...home, accuracy: 1400 });
+  await ann.locates('Send where I am now');
+  await Promise.all([ann.sees('May be off by 1.4 km'), bob.sees('May be off by 1.4 km')]);
+  assert.match(
+    await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).last().getAttribute('href'),
+    /zoom=13/,
+  );
+  await world.pictured(bob, 'live-rough');
+});
+
+story('two share their live locations, are told when they are near, and nothing is left', async (world) => {
+  const { ann, bob, talk } = await two(world);
+  await ann.locates('Share my live location');
+  await ann.page.getByRole('dialog', { name: 'Share your live location?' }).waitFor();
+  assert.equal(await ann.fixes(), 0, 'the browser was asked before the consent');
+  await ann.presses('Agree and share');
+  await ann.strip.getByText('15 minutes left').waitFor();
+  await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor();
+  await bob.shares();
+
+  await bob.presses('Show everybody');
+  const all = bob.page.getByRole('dialog', { name: 'Live location' });
+  await all.getByText('Ann · 2 km').waitFor();
+  await all.getByRole('combobox').selectOption('500 m');
+  for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(barriers), []);
+  await ann.page.reload(); // It goes on.
+  await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
+  await ann.context.setGeolocation(north(1700));
+  await all.getByText('Ann · 300 m').waitFor(slowly);
+  await all.getByText('Ann is near: 300 m').waitFor(slowly);
+  await ann.strip.getByText('Bob is near: 300 m').waitFor();
+  await ann.strip.getByRole('link', { name: 'Bob' }).waitFor();
+  await ann.call('Dialogs.SetHidden', { conversation_id: talk, hidden: true });
+  await ann.strip.getByText('Somebody is near: 300 m').waitFor();
+  assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
+
+  // Other screens bring stylesheets of their own, which must leave the strip alone.
+  for (const name of readdirSync(new URL('../dist/assets', import.meta.url)).filter((n) => /\.css(\.gz)?$/.test(n)))
+    await ann.page.addStyleTag({ url: `/assets/${name.replace('.gz', '')}` });
+  assert.ok(
+    await ann.strip.getByRole('button', { name: 'Stop' }).evaluate((stop) => stop.closest('p').offsetHeight < 200),
+    'the strip covers the page',
+  );
+  await ann.strip.getByRole('button', { name: 'Stop' }).click();
+  await until(1, () => all.getByRole('listitem').filter({ hasText: 'left' }).count());
+  await bob.page.keyboard.press('Escape');
+  await Promise.all([ann.sees('Ended'), bob.sees('Ended'), ann.strip.waitFor({ state: 'detached' })]);
+  await bob.log.getByText('Ended').click({ button: 'right' });
+  assert.equal(await bob.page.getByRole('menuitem', { name: 'Forward' }).count(), 0);
+  for (const p of [ann, bob])
+    assert.doesNotMatch(JSON.stringify((await p.context.storageState({ indexedDB: true })).origins), /2\.3367/);
+});
+
+story('a live location that was stopped without a connection sends no more points', async (world) => {
+  const { ann, bob } = await two(world);
+  await ann.shares();
+  await ann.goesOffline();
+  await ann.strip.getByRole('button', { name: 'Stop' }).click();
+  await ann.strip.getByText('Stopping').waitFor();
+  const asked = await ann.fixes();
+  ann.link.mend();
+  await bob.log.getByText('Ended').waitFor(slowly);
+  assert.equal(await ann.fixes(), asked);
+});
+
+story(
+  'a live location from another device says if nobody sees it and if its point is old, and is stopped here without asking this browser',
+  async (world) => {
+    const { ann, bob, talk } = await two(world);
+    await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
+    await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
+    const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
+    await bob.sees('No position to show');
+    await ann.strip.getByText('from another device').waitFor();
+
+    await ann.strip.getByText('Nobody in that chat sees it').waitFor();
+    await world.pictured(ann, 'live-unseen');
+    await ann.presses('Choose who sees it');
+    await ann.page
+      .getByRole('dialog', { name: 'Your live location' })
+      .getByRole('radio', { name: /^Everyone/ })
+      .check();
+    await ann.presses('Done');
+    await ann.strip.getByText('Nobody in that chat sees it').waitFor({ state: 'detached' });
+
+    await ann.call('Live.Move', { conversation_id: talk, seq, point: { latitude: 48 } });
+    await bob.log.getByText('Updated at').waitFor();
+    await bob.page.clock.setSystemTime(Date.now() + 21 * 3_600_000);
+    await bob.presses('Show everybody');
+    await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
+    await bob.page.locator('dialog .walker.past').waitFor();
+    await world.pictured(bob, 'live-stale');
+    await bob.page.clock.setSystemTime(Date.now());
+    await bob.page.keyboard.press('Escape');
+
+    await ann.page.waitForTimeout(1200); // The page has looked twice whether a point is wanted.
+    await ann.strip.getByRole('button', { name: 'Stop' }).click();
+    await bob.sees('Ended');
+    assert.equal(await ann.fixes(), 0);
+  },
+);
+
+story('the consent and the strip fit a narrow screen in Russian', async (world) => {
+  const [ann, bob] = [
+    await walker(world, 'Ann', home, { locale: 'ru', viewport: { width: 360, height: 700 } }),
+    await world.reader('Bob'),
+  ];
+  const talk = await world.group('Поход на Эльбрус всем отделом 2027', ann, bob);
+  await ann.page.evaluate((to) => {
+    location.hash = to;
+  }, `#/c/${talk}`);
+  await ann.page.locator('.composer .i-attach').click();
+  await ann.page.locator('[role=menu] .i-place').click();
+  await ann.presses('Транслировать геопозицию');
+  assert.ok((await ann.page.getByRole('button', { name: 'Отмена' }).boundingBox()).x >= 16, 'a button is cut off');
+  await world.pictured(ann, 'live-consent-ru');
+  await ann.presses('Согласиться и начать');
+  await ann.page.locator('.lives a').waitFor();
+  assert.ok((await ann.page.locator('.lives').boundingBox()).height < 60, 'the strip has more than two lines');
+  await world.pictured(ann, 'live-strip-ru');
+});
+
+story('no live location begins with a fix that is rough, or with none', async (world) => {
+  const { ann, talk } = await two(world);
+  await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
+  await ann.context.setGeolocation({ ...home, accuracy: 5000 });
+  await ann.locates('Share my live location');
+  await ann.page.getByText('knows only roughly').waitFor();
+  await ann.context.setGeolocation(null);
+  await ann.presses('Share my live location');
+  await ann.page.getByText('cannot find out where you are').waitFor(slowly);
+  assert.deepEqual(await ann.call('Live.List', { conversation_id: talk }), {});
+});
+
+story('a live location whose first point the server has dropped does not stay empty for a minute', async (world) => {
+  const { ann, bob, talk } = await two(world);
+  await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
+  await ann.locates('Close'); // The screen is loaded.
+  await ann.call('Live.Move', { conversation_id: talk }).catch(() => {}); // It is refused, and uses up the pace.
+  await ann.locates('Share my live location');
+  await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor(slowly);
+});

@@ -1,0 +1,213 @@
+// What people do with messages besides writing and reading them.
+
+import assert from 'node:assert/strict';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+
+story('people vote, see how the vote stands, and that it is over', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  await world.group('Lunch', ann, bob);
+  await ann.opens('Lunch');
+  await bob.opens('Lunch');
+  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
+  const form = ann.page.getByRole('dialog', { name: 'New poll' });
+  await form.getByRole('textbox', { name: 'Question' }).fill('Where?');
+  await form.getByRole('textbox', { name: 'Option 1' }).fill('Noodles');
+  await form.getByRole('textbox', { name: 'Option 2' }).fill('Rice');
+  await form.getByRole('button', { name: 'Ask' }).click();
+  await bob.log.getByRole('button', { name: 'Rice' }).click();
+  await ann.log.getByRole('button', { name: 'Rice 1' }).waitFor();
+  await ann.log.getByText('1 vote').waitFor();
+  await ann.chooses('Close poll', 'Where?');
+  await bob.log.getByText('Closed').waitFor();
+});
+
+story('who is mentioned learns it, and what was to be sent later can be sent now', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  const group = await world.group('Lunch', ann, bob);
+  await bob.says(group, 'hungry');
+  await ann.opens('Lunch');
+  await ann.begins('Come, @bo');
+  await ann.page.getByRole('option', { name: 'Bob' }).waitFor();
+  await ann.field.press('Enter');
+  await ann.page.getByRole('listbox').waitFor({ state: 'detached' }); // Or the next Enter would choose again.
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).click();
+  await ann.page.getByRole('button', { name: 'Send now' }).click();
+  await bob.row('Lunch').getByTitle('You are mentioned').waitFor();
+});
+
+story('what could not be sent at its time is kept, and says so', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  const conversation_id = await world.group('Lunch', ann, bob);
+  const senders = (send) => ann.call('Groups.Change', { conversation_id, permissions: { send } });
+  const { id } = await bob.call('Timers.Schedule', {
+    conversation_id,
+    content: { text: { text: 'happy birthday' } },
+    at: Date.now() + 3_600_000,
+  });
+  await bob.opens('Lunch');
+  await senders('ADMIN');
+  await bob.call('Timers.ChangeScheduled', { conversation_id, id, now: true });
+  await bob.page.getByRole('button', { name: 'Not sent: 1' }).click();
+  await bob.page.getByText('It is kept for a week').waitFor();
+  await senders('MEMBER');
+  await bob.page.getByRole('button', { name: 'Send now' }).click();
+  await ann.row('Lunch').getByText('happy birthday').waitFor();
+});
+
+story('a limit is said, and holds back no message', async (world) => {
+  const ann = await world.person('Ann');
+  for (let i = 0; i < 6; i++) {
+    await world.group(`Club ${i}`, ann);
+    await ann.row(`Club ${i}`).click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).click();
+  }
+  await ann.page.getByText(/at most 5 dialogs can be pinned/i).waitFor();
+  await ann.row('Club 5').click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).waitFor();
+  await ann.page.keyboard.press('Escape');
+  await ann.opens('Club 5');
+  await ann.writes('Still here');
+  await until(true, async () => JSON.stringify(await ann.call('Dialogs.List')).includes('Still here'));
+});
+
+story('a reaction does not vanish for a moment when the server acknowledges it', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.reader('Bob');
+  const talk = await world.direct(ann, bob);
+  await bob.says(talk, 'Tea?');
+  await ann.opens('Bob');
+  await ann.sees('Tea?');
+  await ann.writes('One moment'); // When it has arrived, the page has all that it has asked for before.
+  const arrives = (text) =>
+    until(true, async () =>
+      JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).includes(text),
+    );
+  await arrives('One moment');
+  await ann.log.evaluate((log) => {
+    new MutationObserver((all) => {
+      window.vanished ||= all.some((c) => [...c.removedNodes].some((n) => n.className === 'reactions'));
+    }).observe(log, { childList: true, subtree: true });
+  });
+  await ann.reacts('❤️', 'Tea?');
+  await ann.writes('Yes, please'); // It is sent when the reaction is acknowledged.
+  await arrives('Yes, please');
+  assert.equal(await ann.page.evaluate(() => window.vanished), false);
+});
+
+story('a chat that was marked as unread is read when it is opened', async (world) => {
+  const ann = await world.person('Ann');
+  await ann.call('Dialogs.MarkUnread', { conversation_id: await world.group('Choir', ann), unread: true });
+  await ann.row('unread').click();
+  await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs[0].settings?.unread_mark);
+});
+
+story('after a start without a network, votes and reactions come when it is back', async (world) => {
+  const { ann, bob } = await world.chat();
+  const conversation_id = await world.group('Lunch', bob, ann);
+  const { seq } = await bob.call('Polls.Create', { conversation_id, question: 'Where?', options: ['Noodles', 'Rice'] });
+  await bob.call('Polls.Vote', { conversation_id, seq, options: [1] });
+  await bob.call('Reactions.React', { conversation_id, seq, emoji: ['👍'] });
+  await ann.opens('Lunch');
+  await ann.sees('1 vote');
+  await ann.goesOffline();
+  await ann.page.reload();
+  await ann.sees('Where?');
+  assert.deepEqual(await ann.reads(/No votes yet/), []);
+  ann.link.mend();
+  await ann.sees('1 vote');
+  await ann.log.getByRole('button', { name: '👍, 1' }).waitFor();
+});
+
+story('a sheet with text in it outlasts a click beside it, but not the way back', async (world) => {
+  const { ann } = await world.chat();
+  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
+  const question = ann.page.getByRole('textbox', { name: 'Question' });
+  await question.fill('Where?');
+  await ann.page.mouse.click(5, 5);
+  assert.equal(await question.count(), 1);
+  await ann.page.goBack();
+  await question.waitFor({ state: 'detached' });
+});
+
+story('the focus stays in the chat when its message is deleted', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await bob.says(talk, 'hello');
+  await ann.chooses('Delete for me', 'hello');
+  await until(true, () => ann.log.evaluate((log) => log === document.activeElement));
+});
+
+story('what is scheduled without a network is listed, and can be taken back', async (world) => {
+  const { ann } = await world.chat();
+  await ann.canWorkAlone();
+  await ann.page.reload();
+  await ann.begins('happy birthday');
+  ann.link.cut();
+  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).click();
+  const item = ann.page.getByRole('dialog').getByRole('listitem').filter({ hasText: 'happy birthday' });
+  await item.waitFor();
+  await world.pictured(ann, 'scheduled-offline');
+  await item.getByRole('button').click();
+  await item.waitFor({ state: 'detached' });
+});
+
+story('what is deleted without a network shows that this waits', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.says(talk, 'oops');
+  await ann.call('Timers.Schedule', {
+    conversation_id: talk,
+    content: { text: { text: 'I resign' } },
+    at: Date.now() + 3_600_000,
+  });
+  await ann.sees('oops');
+  await ann.canWorkAlone();
+  await ann.page.reload();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).waitFor();
+  await ann.goesOffline();
+  await ann.revokes('oops');
+  await ann.log.getByText('Will be deleted when you are online').waitFor();
+  await ann.page.getByRole('button', { name: '1 scheduled' }).click();
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Do not send' }).click();
+  await ann.page.getByRole('dialog').getByText('It will still be sent, unless').waitFor();
+  await world.pictured(ann, 'deleted-offline');
+  ann.link.mend();
+  await until(0, () => ann.page.getByText(/Will be deleted|oops|I resign/).count());
+});
+
+story('a text whose time has passed before it could be scheduled becomes a draft', async (world) => {
+  const { ann, talk } = await world.chat();
+  await ann.canWorkAlone();
+  await ann.page.reload();
+  await ann.begins('happy birthday');
+  await ann.goesOffline();
+  await ann.page.clock.setSystemTime(Date.now() - 7_200_000);
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
+  await ann.page.evaluate(() => {
+    location.hash = '#/';
+  });
+  await ann.log.waitFor({ state: 'detached' });
+  ann.link.mend();
+  await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);
+});
+
+story('a menu that cannot be loaded says so', async (world) => {
+  const [ann, bob] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Bob')];
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await ann.begins('happy birthday');
+  ann.link.cut();
+  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
+  await ann.page.getByRole('alert').getByText('Check the connection').waitFor();
+});

@@ -1,0 +1,202 @@
+// People write to each other, with and without a network.
+
+import assert from 'node:assert/strict';
+import { story } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+
+const numbered = /\b[ab]-\d+(?!\d)/g;
+const count = (n, what) => Array.from({ length: n }, (_, i) => what(i + 1));
+
+story('two people write at once, one is cut off: both read the same, once, in order', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  const talk = await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  await bob.canWorkAlone();
+
+  const writes = async (person, letter) => {
+    for (const words of count(12, (i) => `${letter}-${i}`)) await person.writes(words);
+  };
+  const both = Promise.all([writes(ann, 'a'), writes(bob, 'b')]);
+  await bob.sees('a-3');
+  bob.link.cut();
+  await both;
+  bob.link.mend();
+  await bob.sees('a-12');
+  bob.link.silence(); // What he writes may arrive, but he does not learn that.
+  await ann.writes('a-13');
+  await bob.writes('b-13');
+  bob.link.cut();
+  bob.link.mend();
+  await bob.sees('a-13');
+  await ann.sees('b-13');
+
+  const { events } = await ann.call('Messages.History', { conversation_id: talk, limit: 100 });
+  const said = events.flatMap((e) => e.body.content?.text.text ?? []);
+  assert.equal(said.length, 26);
+  for (const letter of ['a', 'b'])
+    assert.deepEqual(
+      said.filter((s) => s[0] === letter),
+      count(13, (i) => `${letter}-${i}`),
+    );
+  await until(said, () => ann.reads(numbered));
+  await until(said, () => bob.reads(numbered));
+});
+
+story('what was written without a network is sent once, also by a page that is opened later', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+
+  await ann.canWorkAlone();
+  ann.link.cut();
+  await ann.writes('a-1');
+  await ann.sees('a-1');
+  await ann.leaves();
+  ann.link.mend();
+  await ann.comes();
+  await bob.sees('a-1');
+
+  await ann.opens('Bob');
+  ann.link.silence();
+  await ann.writes('a-2'); // It arrives, but Ann's page does not learn that.
+  await bob.sees('a-2');
+  await ann.leaves();
+  ann.link.cut();
+  ann.link.mend();
+  await ann.comes();
+  await ann.opens('Bob');
+  await ann.writes('a-3');
+  await bob.sees('a-3');
+  assert.deepEqual(await bob.reads(numbered), ['a-1', 'a-2', 'a-3']);
+  assert.deepEqual(await ann.reads(numbered), ['a-1', 'a-2', 'a-3']);
+});
+
+story('without a network the page opens with what was read', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.reader('Bob');
+  await bob.says(await world.direct(ann, bob), 'read me later');
+  await ann.opens('Bob');
+  await ann.sees('read me later');
+  await ann.canWorkAlone();
+  ann.link.cut();
+  await ann.page.reload();
+  await ann.sees('read me later');
+  await ann.page.getByRole('status').getByText('Offline.').waitFor();
+});
+
+story('edits, read marks, reactions, typing and deletions reach the other person as they happen', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+
+  await ann.writes('at sevn');
+  await bob.sees('at sevn');
+  await ann.log.getByText('read', { exact: true }).waitFor();
+  await ann.edits('at sevn', 'at seven');
+  await bob.sees('at seven');
+  await bob.reacts('❤️', 'at seven');
+  await ann.log.getByRole('button', { name: '❤️, 1' }).waitFor();
+  await Promise.all([
+    ann.field.pressSequentially('or at half past seven', { delay: 300 }), // The server tells it once in a few seconds.
+    bob.page.getByRole('status').getByText('Ann is typing').waitFor(),
+  ]);
+  await ann.revokes('at seven');
+  await bob.seesNoMore('at seven');
+  await bob.sees('Deleted message');
+});
+
+story('a quote says what the message says now, and leads to it', async (world) => {
+  const ann = await world.person('Ann');
+  const bob = await world.person('Bob');
+  await world.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  await ann.writes('at seven');
+  await bob.sees('at seven');
+  await bob.answers('at seven', 'fine');
+  await ann.sees('fine');
+  await ann.edits('at seven', 'at eight');
+  for (const person of [ann, bob]) {
+    await person.log.getByRole('link', { name: 'Go to the message that this answers' }).getByText('at eight').waitFor();
+    await person.seesNoMore('at seven');
+  }
+});
+
+for (const [what, word, fail] of [
+  ['connection that was too slow', '"connect"', (socket) => socket.close({ code: 3502, reason: 'stale' })],
+  [
+    'sync that met a busy server',
+    'Dialogs.Sync',
+    (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } })),
+  ],
+]) {
+  story(`a ${what} is tried again`, async (world) => {
+    const { ann, bob, talk } = await world.chat();
+    await ann.leaves();
+    await bob.says(talk, 'hello');
+    let tries = 0;
+    await ann.context.routeWebSocket(/websocket/, (socket) => {
+      const server = socket.connectToServer();
+      socket.onMessage((sent) =>
+        sent.includes(word) && !tries++ ? fail(socket, JSON.parse(sent)) : server.send(sent),
+      );
+    });
+    await ann.comes();
+    await until(true, () => tries > 1);
+    await ann.row('hello').waitFor();
+  });
+}
+
+story('a sync may take longer than the five seconds of the SDK', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.field.waitFor();
+  await ann.leaves();
+  await bob.says(talk, 'hello');
+  await ann.context.routeWebSocket(/websocket/, (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Dialogs.Sync') ? 6000 : 0));
+  });
+  await ann.comes();
+  await ann.row('hello').waitFor();
+});
+
+story('what was read elsewhere while the network was gone is read here, too', async (world) => {
+  const { ann, bob } = await world.chat();
+  const choir = await world.group('Choir', bob, ann);
+  await ann.row('Choir').waitFor();
+  await ann.canWorkAlone();
+  const seq = await bob.says(choir, 'hello');
+  await ann.row('1 unread').waitFor();
+  ann.link.cut();
+  await ann.call('Receipts.MarkRead', { conversation_id: choir, seq });
+  ann.link.mend();
+  await ann.row('1 unread').waitFor({ state: 'detached' });
+});
+
+story('a message that overtakes a page of a sync stays', async (world) => {
+  const { ann, bob, talk } = await world.chat();
+  await ann.page.reload(); // The device keeps the chat from now on.
+  await ann.field.waitFor();
+  await ann.leaves();
+  await bob.says(talk, 'the early one');
+  let release;
+  await ann.context.routeWebSocket(/websocket/, (socket) =>
+    socket.connectToServer().onMessage((got) => {
+      if (got.includes('the early one') && !release) release = () => socket.send(got);
+      else socket.send(got);
+    }),
+  );
+  await ann.comes();
+  await until(true, () => Boolean(release));
+  await bob.says(talk, 'the late one');
+  await ann.row('the late one').waitFor();
+  release();
+  await ann.row(/the late one.*2 unread/).waitFor();
+});

@@ -1,0 +1,84 @@
+// The other servers that signing in needs. The mail server and the provider are real ones.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
+import { json } from 'node:stream/consumers';
+import Provider from 'oidc-provider';
+import { until } from './fixture.mjs';
+
+export async function listening() {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return [server, server.address().port];
+}
+
+export async function mailServer() {
+  const [free, port] = await listening();
+  await once(free.close(), 'close');
+  const smtp = spawn('aiosmtpd', ['-n', '-l', `127.0.0.1:${port}`], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...process.env, PYTHONUNBUFFERED: '1' },
+  });
+  let unread = '';
+  smtp.stdout.on('data', (part) => {
+    unread += part;
+  });
+  await until(
+    true,
+    () =>
+      new Promise((resolve) => {
+        const probe = connect(port, '127.0.0.1')
+          .once('data', () => {
+            probe.end('QUIT\r\n');
+            resolve(true);
+          })
+          .on('error', () => resolve(false));
+      }),
+  );
+  return {
+    port,
+    stop: () => smtp.kill(),
+    /** code waits for the next mail to an address. */
+    async code(to) {
+      const find = () => new RegExp(`^To: <${to}>[^]*?^(\\d{6}) `, 'm').exec(unread)?.[1];
+      await until(true, () => Boolean(find()));
+      const code = find();
+      unread = '';
+      return code;
+    },
+  };
+}
+
+/** carrier is the webhook for SMS and calls. */
+export async function carrier() {
+  const [server, port] = await listening();
+  const unread = [];
+  server.on('request', async (request, reply) => {
+    unread.push((await json(request)).data);
+    reply.end();
+  });
+  return {
+    url: `http://127.0.0.1:${port}`,
+    stop: () => server.close().closeAllConnections(),
+    next: () => until(true, () => unread.length > 0).then(() => unread.shift()),
+  };
+}
+
+/** provider takes any name and password, once it was told where Kith is. */
+export async function provider() {
+  const [server, port] = await listening();
+  const issuer = `http://127.0.0.1:${port}`;
+  return {
+    issuer,
+    stop: () => server.close().closeAllConnections(),
+    serves: (url) =>
+      server.on(
+        'request',
+        new Provider(issuer, {
+          clients: [{ client_id: 'kith', client_secret: 'shared', redirect_uris: [`${url}/`] }],
+        }).callback(),
+      ),
+  };
+}
