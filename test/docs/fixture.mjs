@@ -8,28 +8,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Link } from '../../web/test/proxy.mjs';
+import { NetworkProxy } from '../../web/test/proxy.mjs';
 import { shared, until } from '../../web/test/fixture.mjs';
 
-export const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-export const usual = '127.0.0.1:8000';
+export const resolvePath = (path) => fileURLToPath(new URL(path, import.meta.url));
+export const defaultAddress = '127.0.0.1:8000';
 export const address = () => `127.0.0.1:${shared.server.port}`;
 export const get = async (path) => (await fetch(`http://${address()}${path}`)).text();
 export const phone = { viewport: { width: 390, height: 780 } };
 
-/** blocks returns the blocks of code of a page, each with the name after its language. */
-export async function blocks(page) {
+/** codeBlocks returns the blocks of code of a page, each with the name after its language. */
+export async function codeBlocks(page) {
   return [...(await get(`/docs/${page}.md`)).matchAll(/^```\w+ ?(.*)\n([\s\S]*?)^```$/gm)].map(([, name, code]) => ({
     name,
     code,
   }));
 }
 
-export const claims = [];
+export const tests = [];
 
 /** test adds a test, which gets a reader. */
 export function test(name, body) {
-  claims.push({
+  tests.push({
     name,
     async run() {
       const reader = new Reader();
@@ -50,7 +50,7 @@ class Reader {
   errors = [];
   env = {
     ...process.env,
-    PATH: `${here('../../bin')}:${here('node_modules/.bin')}:${process.env.PATH}`,
+    PATH: `${resolvePath('../../bin')}:${resolvePath('node_modules/.bin')}:${process.env.PATH}`,
     npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
@@ -60,7 +60,7 @@ class Reader {
     return appendFile(join(this.dir, file), text);
   }
   hasPackages() {
-    return symlink(here('node_modules'), join(this.dir, 'node_modules'));
+    return symlink(resolvePath('node_modules'), join(this.dir, 'node_modules'));
   }
 
   /** hasSDK gives them the SDK and a WebSocket. */
@@ -70,7 +70,7 @@ class Reader {
       ['centrifuge', '../../web/'],
       ['ws', ''],
     ])
-      await symlink(here(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
+      await symlink(resolvePath(`${from}node_modules/${name}`), join(this.dir, 'node_modules', name));
   }
 
   /** runs runs commands to their end, and returns what they print. */
@@ -97,12 +97,12 @@ class Reader {
 
   /** link opens a network that can fail. The port to which it leads, `to`, can be set later. */
   async link(to) {
-    const link = await Link.open();
+    const link = await NetworkProxy.open();
     this.ends.push(() => link.close());
     return Object.assign(link, {
       to,
       port: new URL(link.url).port,
-      join: (near) => Link.prototype.join.call(link, near, link.to),
+      join: (near) => NetworkProxy.prototype.join.call(link, near, link.to),
     });
   }
 
@@ -114,15 +114,15 @@ class Reader {
     context.on('console', (m) => {
       if (m.text().includes('Content Security Policy')) this.errors.push(m.text());
     });
-    await context.addInitScript({ path: here('../../web/node_modules/axe-core/axe.min.js') });
+    await context.addInitScript({ path: resolvePath('../../web/node_modules/axe-core/axe.min.js') });
     const page = await context.newPage();
     await page.goto(url);
     return page;
   }
 }
 
-/** barriers returns what axe finds, and says if the page is wider than its window. */
-export const barriers = (page) =>
+/** accessibilityViolations returns what axe finds, and says if the page is wider than its window. */
+export const accessibilityViolations = (page) =>
   page.evaluate(async () => {
     const { violations } = await globalThis.axe.run(document, { resultTypes: ['violations'] });
     const found = violations.flatMap((v) => v.nodes.map((n) => `${v.help}: ${n.html.slice(0, 200)}`));

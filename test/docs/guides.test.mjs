@@ -5,10 +5,10 @@ import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import WebSocket from 'ws';
-import { Model } from '../../web/test/fake-model.mjs';
+import { FakeModel } from '../../web/test/fake-model.mjs';
 import { Server } from '../../web/test/server.mjs';
-import { shared, until, World } from '../../web/test/fixture.mjs';
-import { address, barriers, blocks, here, phone, test, usual } from './fixture.mjs';
+import { shared, until, Fixture } from '../../web/test/fixture.mjs';
+import { address, accessibilityViolations, codeBlocks, resolvePath, phone, test, defaultAddress } from './fixture.mjs';
 
 /** small are the variables of a server that a reader starts beside others. */
 const small = {
@@ -22,7 +22,7 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
   const [network, site] = [await reader.link(), await reader.link()];
   Object.assign(reader.env, small);
   reader.env.KITH_TENANTS__DEMO__POLICY__AUTH_TIMEOUT = '1m'; // For a busy machine.
-  for (const { name, code: written } of await blocks('guide')) {
+  for (const { name, code: written } of await codeBlocks('guide')) {
     const code = written
       .replace(':8000', `:${network.port}`)
       .replace(':3000', `:${site.port}`)
@@ -61,9 +61,9 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
   );
   network.cut();
   await enters(dan, 'Message', 'offline');
-  network.mend();
+  network.restore();
   for (const page of [dan, eve]) await reads(page, '<b>hello', 'hi', 'unanswered', 'offline');
-  assert.deepEqual(await barriers(eve), []);
+  assert.deepEqual(await accessibilityViolations(eve), []);
   await eve.getByRole('button', { name: 'Back' }).click();
   await until(['dan', 'offline'], () => row.locator('*').allTextContents());
 });
@@ -71,7 +71,7 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
 /** community saves the files of that guide for a server, and returns what they export and print. */
 async function community(reader, port) {
   await reader.hasSDK();
-  for (const { name, code } of await blocks('community')) await reader.adds(name, code.replace(':8000', `:${port}`));
+  for (const { name, code } of await codeBlocks('community')) await reader.adds(name, code.replace(':8000', `:${port}`));
   const guide = await import(`${reader.dir}/community.mjs`);
   const connect = (token) => {
     const client = guide.connect(token);
@@ -84,12 +84,12 @@ async function community(reader, port) {
 test('the community app prints what its guide says, and shows nothing that was taken back', async (reader) => {
   const network = await reader.link(shared.server.port);
   const { connect, watchPosts, watchComments, printed } = await community(reader, network.port);
-  const world = new World();
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
+  const fixture = new Fixture();
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
   Object.assign(reader.env, { ANN: ann.token, BOB: bob.token });
   await reader.starts('node club.mjs', new RegExp(`^${printed.map((line) => `(?=[^]*${line}\n)`).join('')}`));
 
-  const conversation_id = await world.tribe({ name: `Scullers ${world.number}`, visibility: 'PUBLIC' }, ann, bob);
+  const conversation_id = await fixture.tribe({ name: `Scullers ${fixture.number}`, visibility: 'PUBLIC' }, ann, bob);
   const screen = {};
   const draws = (part) => (items) => {
     screen[part] = items.map((item) => item.content.text.text);
@@ -102,7 +102,7 @@ test('the community app prints what its guide says, and shows nothing that was t
   await shows(['one'], []);
   network.cut();
   await ann.says((await ann.call('Comments.Open', post)).conversation_id, 'missed');
-  network.mend();
+  network.restore();
   await shows(['one'], ['missed']);
   await ann.call('Messages.Edit', { ...post, content: { text: { text: 'two' } } });
   await shows(['two'], ['missed']);
@@ -111,11 +111,11 @@ test('the community app prints what its guide says, and shows nothing that was t
 });
 
 test('the function for answers fills a gap, begins again with the model, and ends', async (reader) => {
-  const model = await Model.start();
+  const model = await FakeModel.start();
   reader.ends.push(() => model.stop());
   const server = await Server.start(`assistants.sage.url=${model.url}`, 'assistants.sage.model=tern');
   reader.ends.push(() => server.stop());
-  await reader.adds('answer.mjs', (await blocks('assistants')).find((b) => b.name === 'answer.mjs').code);
+  await reader.adds('answer.mjs', (await codeBlocks('assistants')).find((b) => b.name === 'answer.mjs').code);
   const { watchAnswer } = await import(`${reader.dir}/answer.mjs`);
   const ann = (await community(reader, server.port)).connect(server.token('ann', 'phone'));
   const { purpose, version } = (await ann.call('Consents.List', {})).consents.find((c) => c.purpose === 'assistants');
@@ -154,20 +154,20 @@ test('the function for answers fills a gap, begins again with the model, and end
 
 test('a back end signs tokens, manages a group with a key, and fetches a file as its author', async (reader) => {
   Object.assign(reader.env, small, { KITH_CONFIG: 'kith.toml' });
-  const code = Object.fromEntries((await blocks('backend')).map((b) => [b.name, b.code]));
+  const code = Object.fromEntries((await codeBlocks('backend')).map((b) => [b.name, b.code]));
   await reader.runs(code.secret);
   for (const name of ['kith.toml', 'token.mjs']) await reader.adds(name, code[name]);
   const ready = JSON.parse(await reader.starts('kith serve --json', /^({.*"internal".*})\n/m));
   const at = new URL(ready.http).host;
   reader.env.KITH_LISTEN__INTERNAL = new URL(ready.internal).host;
-  const runs = (commands) => reader.runs(commands.replaceAll(usual, at));
+  const runs = (commands) => reader.runs(commands.replaceAll(defaultAddress, at));
   reader.env.TOKEN = await runs(
     `node --input-type=module -e "import { token } from './token.mjs'; process.stdout.write(token('ann', 'phone'))"`,
   );
   const ann = async (path, body) =>
     JSON.parse(
       await runs(
-        `curl -s "http://${usual}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`,
+        `curl -s "http://${defaultAddress}/v1/${path}" -H "Authorization: Bearer $TOKEN" --json '${JSON.stringify(body)}'`,
       ),
     );
   const { conversation_id } = await ann('Groups.Create', { request_id: 'own', name: 'Notes' });
@@ -175,7 +175,7 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
 
   const { ref } = JSON.parse(
     await runs(
-      `curl -s "http://${usual}/v1/uploads?filename=a.txt" -H "Authorization: Bearer $TOKEN" --data-binary hello`,
+      `curl -s "http://${defaultAddress}/v1/uploads?filename=a.txt" -H "Authorization: Bearer $TOKEN" --data-binary hello`,
     ),
   );
   const { seq } = await ann('Messages.Send', { conversation_id, content: { file: { media: { ref } } } });
@@ -187,7 +187,7 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
   });
   assert.equal(await runs(`${code.file}cat file`), 'hello');
   assert.match(
-    await runs(`curl -s "http://${usual}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
+    await runs(`curl -s "http://${defaultAddress}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
     /needs a key with the scope moderate/,
   ); // Without a user, a key gets only what was reported.
 });
@@ -209,7 +209,7 @@ test('the server says what the transcript says', async (reader) => {
   });
   await until(1, async () => (await shared.server.call(token, 'Dialogs.List')).dialogs?.length);
   const values = { token, group };
-  const transcript = (await blocks('client'))
+  const transcript = (await codeBlocks('client'))
     .filter((b) => b.name === 'transcript')
     .map((b) => b.code)
     .join('');
@@ -253,11 +253,11 @@ test('the client without an SDK answers each message once, also those that it ha
   await reader.hasPackages();
   await reader.adds(
     'echo.mjs',
-    (await blocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`),
+    (await codeBlocks('client')).find((b) => b.name === 'echo.mjs').code.replace(':8000', `:${network.port}`),
   );
   reader.env.KITH_TOKEN = shared.server.token('echo', 'bot');
   await reader.starts('node echo.mjs', /connected/);
-  const ann = await new World().reader('Ann');
+  const ann = await new Fixture().apiUser('Ann');
   const { conversation_id } = await ann.call('Directs.Open', { user_id: 'echo' });
   const echoes = async () =>
     (await ann.call('Messages.History', { conversation_id })).events
@@ -267,16 +267,16 @@ test('the client without an SDK answers each message once, also those that it ha
   await until(['one'], echoes);
   network.cut();
   await ann.says(conversation_id, 'two');
-  network.mend();
+  network.restore();
   await until(['one', 'two'], echoes);
 });
 
 test('the function for sync brings a device up to date', async (reader) => {
-  for (const { name, code } of await blocks('sync')) await reader.adds(name, code);
+  for (const { name, code } of await codeBlocks('sync')) await reader.adds(name, code);
   const { sync } = await import(`${reader.dir}/sync.mjs`);
-  const world = new World();
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const conversation_id = await world.group('Club', ann, bob);
+  const fixture = new Fixture();
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('Club', ann, bob);
   const device = { dialogs: new Map() };
   const has = (...dialogs) =>
     until(dialogs, async () => {
@@ -299,9 +299,9 @@ test('the function for sync brings a device up to date', async (reader) => {
 });
 
 test('the types can be installed from the server, and find a mistake', async (reader) => {
-  const [install, typed] = await blocks('calls');
+  const [install, typed] = await codeBlocks('calls');
   await reader.adds('package.json', '{"type": "module"}');
-  await reader.runs(install.code.replace(usual, address()));
+  await reader.runs(install.code.replace(defaultAddress, address()));
   await reader.adds(
     typed.name,
     `${typed.code}\n// @ts-expect-error\n(call: Call) => call('Messages.Send', { conversation_id: 'one' });`,
@@ -314,13 +314,13 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
   const { conversation_id } = await shared.server.call(token, 'Groups.Create', { request_id: '1', name: 'Films' });
   const network = await reader.link(shared.server.port);
   Object.assign(reader.env, { KITH: `http://127.0.0.1:${network.port}`, TOKEN: token, CHAT: conversation_id });
-  const code = Object.fromEntries((await blocks('files')).map((b) => [b.name, b.code]));
-  await reader.adds('photo.jpg', await readFile(here('../../web/mockups/town.webp')));
+  const code = Object.fromEntries((await codeBlocks('files')).map((b) => [b.name, b.code]));
+  await reader.adds('photo.jpg', await readFile(resolvePath('../../web/mockups/town.webp')));
   await reader.runs(code.upload);
   assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
 
-  const film = Buffer.concat([await readFile(here('../../internal/media/testdata/video.webm')), randomBytes(24 << 20)]);
-  await Promise.all([reader.hasPackages(), reader.adds('film.webm', film), reader.adds('tus.mjs', code['tus.mjs'])]);
+  const video = Buffer.concat([await readFile(resolvePath('../../internal/media/testdata/video.webm')), randomBytes(24 << 20)]);
+  await Promise.all([reader.hasPackages(), reader.adds('film.webm', video), reader.adds('tus.mjs', code['tus.mjs'])]);
   let [cuts, sent] = [0, 0];
   network.server.on('connection', (socket) => {
     let here = 0;
@@ -330,6 +330,6 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
     });
   });
   const ref = (await reader.runs('node tus.mjs')).trim();
-  assert.ok(cuts >= 3 && sent < 2 * film.length, `${cuts} cuts, ${sent} bytes`);
+  assert.ok(cuts >= 3 && sent < 2 * video.length, `${cuts} cuts, ${sent} bytes`);
   await reader.runs(`curl -sf "$KITH/v1/files/${ref}" -H "Authorization: Bearer $TOKEN" | cmp - film.webm`);
 });

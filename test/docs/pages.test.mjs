@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { Server } from '../../web/test/server.mjs';
 import { shared, until } from '../../web/test/fixture.mjs';
-import { address, barriers, phone, test } from './fixture.mjs';
+import { address, accessibilityViolations, phone, test } from './fixture.mjs';
 
 test('somebody who has the web client finds a method on a phone, and tries it', async (reader) => {
   const token = shared.server.token('tester', 'docs');
@@ -11,7 +11,7 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
   await until(true, () => page.evaluate(() => navigator.serviceWorker.controller !== null));
   await page.goto(`http://${address()}/docs/sync`);
   reader.errors = []; // The client may have been left while it was loading a part.
-  assert.deepEqual(await barriers(page), []);
+  assert.deepEqual(await accessibilityViolations(page), []);
   await page.getByRole('button', { name: 'Contents' }).click();
   await page.getByLabel('Find a method').fill('groups create');
   assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), [
@@ -29,7 +29,7 @@ test('somebody who has the web client finds a method on a phone, and tries it', 
     await page.getByRole('button', { name: 'Send' }).click();
     await page.getByText(status).waitFor();
   }
-  assert.deepEqual(await barriers(page), []);
+  assert.deepEqual(await accessibilityViolations(page), []);
 
   await page.goto(`http://proxy.localhost:${shared.server.port}/docs/Groups.Create`);
   await page.getByLabel('This is not a development server').waitFor();
@@ -53,7 +53,7 @@ test('in production each command needs a confirmation, and the token goes nowher
   await send.click();
   await page.getByText('200 OK').waitFor();
   await send.click();
-  assert.deepEqual(await barriers(page), []);
+  assert.deepEqual(await accessibilityViolations(page), []);
 
   await page.getByRole('button', { name: 'Go', exact: true }).click();
   await page.getByRole('button', { name: 'Copy' }).click();

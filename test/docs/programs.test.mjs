@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import Ajv from 'ajv';
 import { Server } from '../../web/test/server.mjs';
-import { World } from '../../web/test/fixture.mjs';
-import { address, get, here, test, usual } from './fixture.mjs';
+import { Fixture } from '../../web/test/fixture.mjs';
+import { address, get, resolvePath, test, defaultAddress } from './fixture.mjs';
 
 /** describes returns a function that checks JSON against a schema. It allows no field that the schema lacks. */
 function describes(text) {
@@ -41,7 +41,7 @@ const languages = {
       ({ token }, i) => `os.Setenv("KITH_TOKEN", "${token}"); call${i}(); os.Stdout.WriteString("\\n")\n`,
     );
     await reader.adds('main.go', `package main\nimport "os"\nfunc main() {\n${calls.join('')}}`);
-    return reader.runs(`go -C '${here('../..')}' run -trimpath "$PWD"/*.go`); // There it is the version that go.mod names.
+    return reader.runs(`go -C '${resolvePath('../..')}' run -trimpath "$PWD"/*.go`); // There it is the version that go.mod names.
   },
 };
 
@@ -71,7 +71,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
       methods.map(({ page, token, group }) => ({
         token,
         code: unescaped(page.match(`class="language-${language}">([^<]*)`)[1])
-          .replace(usual, `127.0.0.1:${server.port}`)
+          .replace(defaultAddress, `127.0.0.1:${server.port}`)
           .replaceAll('_id": 1', `_id": ${group}`),
       })),
     );
@@ -94,7 +94,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
 });
 
 test('a client that is generated from /openapi.json compiles, and talks to the server', async (reader) => {
-  const ann = await new World().reader('Ann');
+  const ann = await new Fixture().apiUser('Ann');
   await reader.hasPackages();
   await reader.adds('openapi.json', await get('/openapi.json'));
   await reader.adds(

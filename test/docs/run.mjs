@@ -2,7 +2,7 @@
 
 import { after, before, describe, it } from 'node:test';
 import { shared } from '../../web/test/fixture.mjs';
-import { claims } from './fixture.mjs';
+import { tests } from './fixture.mjs';
 import './guides.test.mjs';
 import './programs.test.mjs';
 import './pages.test.mjs';
@@ -10,5 +10,5 @@ import './pages.test.mjs';
 describe('the documentation', { concurrency: 2 }, () => {
   before(() => shared.start());
   after(() => shared.stop());
-  for (const { name, run } of claims) it(name, { timeout: 300_000 }, run);
+  for (const { name, run } of tests) it(name, { timeout: 300_000 }, run);
 });

@@ -2,29 +2,29 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from './api/socket.ts';
-import { makesMessage, outbox, refusal, warned } from './store/outbox.ts';
+import { connected } from './api/socket.ts';
+import { makesMessage, outbox, lastError, droppedCount } from './store/outbox.ts';
 import { t } from './i18n/index.ts';
 import { Icon } from './ui/icons.tsx';
 import { Lazy } from './ui/lazy.tsx';
 
 /** A short cut is not worth a word. */
-const patience = 2000;
+const offlineDelay = 2000;
 
-export function Strip() {
+export function StatusBanner() {
   const long = useSignal(false);
   useEffect(() => {
-    if (open.value) {
+    if (connected.value) {
       long.value = false;
       return;
     }
     const timer = setTimeout(() => {
       long.value = true;
-    }, patience);
+    }, offlineDelay);
     return () => clearTimeout(timer);
-  }, [open.value]);
-  if (!long.value || open.value)
-    return warned.value ? <Lazy load={() => import('./outbox-warning.tsx')} what="Warning" quiet /> : null;
+  }, [connected.value]);
+  if (!long.value || connected.value)
+    return droppedCount.value ? <Lazy load={() => import('./outbox-warning.tsx')} what="OutboxWarning" quiet /> : null;
   const waiting = outbox.value.filter((s) => makesMessage(s) && !s.refused).length;
   return (
     <p class="strip" role="status">
@@ -38,15 +38,15 @@ export function Strip() {
 
 export function Toast() {
   useEffect(() => {
-    if (!refusal.value) return;
+    if (!lastError.value) return;
     const timer = setTimeout(() => {
-      refusal.value = '';
+      lastError.value = '';
     }, 6000);
     return () => clearTimeout(timer);
-  }, [refusal.value]);
+  }, [lastError.value]);
   return (
     <p class="toast" role="alert">
-      {refusal.value && <span class="card">{refusal.value}</span>}
+      {lastError.value && <span class="card">{lastError.value}</span>}
     </p>
   );
 }

@@ -5,38 +5,38 @@ import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import './ui/kith.css';
 import './accounts/state.ts';
-import { ended, open } from './api/socket.ts';
-import { adopt, displaces, session, takeLink } from './api/session.ts';
-import { due } from './catchup/entry.ts';
-import { keys } from './shortcuts.ts';
+import { closeCode, connected } from './api/socket.ts';
+import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
+import { reminderDue } from './catchup/entry.ts';
+import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
-import { own } from './location/state.ts';
-import { PersonFace } from './ui/avatar.tsx';
-import { hearHolding } from './ui/long-press.ts';
+import { ownShares } from './location/state.ts';
+import { PersonAvatar } from './ui/avatar.tsx';
+import { listenForLongPress } from './ui/long-press.ts';
 import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
-import { closeSheet, Sheets } from './ui/sheet.tsx';
-import { Strip, Toast } from './banner.tsx';
-import { awaitTouch } from './ui/clickjacking.ts';
+import { closeSheet, SheetHost } from './ui/sheet.tsx';
+import { StatusBanner, Toast } from './banner.tsx';
+import { guardFirstClick } from './ui/clickjacking.ts';
 import { Conversation } from './messages/conversation.tsx';
-import { nearby, offered } from './nearby/state.ts';
+import { nearby, nearbyEnabled } from './nearby/state.ts';
 import './people/requesters.ts';
-import { wanting } from './people/follows.ts';
-import { asking } from './people/pending-friends.ts';
+import { followRequests } from './people/follows.ts';
+import { incomingFriendRequests } from './people/pending-friends.ts';
 import './profiles/appearance.ts';
 import './profiles/export-state.ts';
-import { begin as beginPresence } from './profiles/presence.ts';
-import { beginPush } from './push/entry.ts';
+import { startPresence as beginPresence } from './profiles/presence.ts';
+import { startPush } from './push/entry.ts';
 import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
-import { start } from './store/sync.ts';
-import { language, number, preferred, speak, t } from './i18n/index.ts';
+import { startSync } from './store/sync.ts';
+import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
 import { unreadNotices } from './tribes/activity.ts';
 
 /** Where the server has said that it offers no people nearby, their address is like an unknown one. */
-const unoffered = computed(() => Boolean(nearby.value) && !offered.value);
+const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
 
 function App() {
   const at = route.value;
@@ -44,18 +44,18 @@ function App() {
   useEffect(() => {
     document.title = unread.value ? `(${unread.value}) Kith` : 'Kith';
   }, [unread.value]);
-  if (!me.value || (ended.value && !open.value))
-    return <Lazy load={() => import('./profiles/sign-in.tsx')} what="Enter" />;
+  if (!me.value || (closeCode.value && !connected.value))
+    return <Lazy load={() => import('./profiles/sign-in.tsx')} what="SignIn" />;
   return (
     <>
-      <Strip />
-      {own.value.live?.length ? <Lazy load={() => import('./location/banner.tsx')} what="LiveStrip" quiet /> : null}
-      {due.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="DueStrip" quiet />}
+      <StatusBanner />
+      {ownShares.value.live?.length ? <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet /> : null}
+      {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
       <div
         class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
         key={language.value}
       >
-        <Rail />
+        <NavRail />
         <main>
           {at.at === 'settings' ? (
             <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" />
@@ -64,7 +64,7 @@ function App() {
           ) : at.at === 'tribes' ? (
             <Lazy load={() => import('./tribes/tribes.tsx')} what="Tribes" />
           ) : at.at === 'ask' ? (
-            <Lazy load={() => import('./assistant/section.tsx')} what="Ask" />
+            <Lazy load={() => import('./assistant/section.tsx')} what="AskSection" />
           ) : near ? (
             <Lazy load={() => import('./nearby/nearby.tsx')} what="Nearby" />
           ) : (
@@ -76,15 +76,15 @@ function App() {
         </main>
       </div>
       <Menu />
-      <Sheets />
+      <SheetHost />
       <Toast />
     </>
   );
 }
 
-function Rail() {
+function NavRail() {
   const { at } = route.value;
-  const asked = asking().length + wanting.value.length;
+  const asked = incomingFriendRequests().length + followRequests.value.length;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
     <nav class="rail" aria-label="Kith">
@@ -96,7 +96,7 @@ function Rail() {
         <span>{t.chats}</span>
         {unread.value > 0 && (
           <span class="badge">
-            {number(unread.value)}
+            {formatNumber(unread.value)}
             <span class="sr"> {t.unreadWord}</span>
           </span>
         )}
@@ -115,7 +115,7 @@ function Rail() {
         <span>{t.people}</span>
         {asked > 0 && (
           <span class="badge">
-            {number(asked)}
+            {formatNumber(asked)}
             <span class="sr"> {t.requests}</span>
           </span>
         )}
@@ -124,7 +124,7 @@ function Rail() {
         <Icon name="ask" />
         <span>{t.ask}</span>
       </a>
-      {offered.value && (
+      {nearbyEnabled.value && (
         <a class="go" href={toNearby} aria-current={here(at === 'nearby')}>
           <Icon name="nearby" />
           <span>{t.nearby}</span>
@@ -141,7 +141,7 @@ function Rail() {
         <span>{t.settings}</span>
       </a>
       <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}>
-        <PersonFace id={me.value} size={36} presence />
+        <PersonAvatar id={me.value} size={36} presence />
       </a>
     </nav>
   );
@@ -156,7 +156,7 @@ function Chat() {
     return (
       <Lazy
         load={() => import('./groups/join.tsx')}
-        what="Outside"
+        what="JoinScreen"
         props={{ conversation: at.conversation, link: at.link }}
       />
     );
@@ -172,17 +172,17 @@ function Chat() {
       </section>
     );
   if (at.at === 'chat' && (dialog.info?.type === 'TRIBE' || (dialog.info?.page_of && !at.details && !at.files)))
-    return <Lazy load={() => import('./tribes/page.tsx')} what="AmongChats" props={{ dialog, seq: at.seq }} />;
+    return <Lazy load={() => import('./tribes/page.tsx')} what="PageInChats" props={{ dialog, seq: at.seq }} />;
   if (at.at === 'chat' && at.details)
     return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
-    return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="Shared" props={{ dialog }} />;
+    return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="SharedFiles" props={{ dialog }} />;
   if (at.at === 'chat' && isAssistant(dialog.peer))
     return (
       <Lazy
         key={dialog.peer}
         load={() => import('./assistant/chat.tsx')}
-        what="Talk"
+        what="AssistantChat"
         props={{ id: dialog.peer!, seq: at.seq, up: '#/' }}
       />
     );
@@ -197,28 +197,28 @@ function Chat() {
 
 /** followLink says whether a link in the address has signed somebody in. Anybody can send one, so it displaces nobody without asking. */
 async function followLink(back?: string): Promise<boolean> {
-  const next = takeLink(back);
+  const next = consumeSignInLink(back);
   if (!next) return false;
-  const asks = displaces(next);
-  if (!asks && (await adopt(next))) return true;
+  const asks = replacesSession(next);
+  if (!asks && (await adoptSession(next))) return true;
   readRoute();
   void import('./profiles/switch-account.ts').then((m) => (asks ? m.askToSwitch(next) : m.refuseLink()));
   return false;
 }
 
 async function begin() {
-  await speak(preferred());
+  await setLanguage(preferredLanguage());
   const linked = location.hash.length > 2;
   const signedIn = await followLink();
   const who = session();
   beginPresence();
-  if (who) await start(who).then(beginPush);
+  if (who) await startSync(who).then(startPush);
   render(<App />, document.getElementById('kith')!);
-  awaitTouch(linked && (!signedIn || route.value.at !== 'chats'));
+  guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
 }
 
-hearHolding();
-addEventListener('keydown', keys);
+listenForLongPress();
+addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {
   closeMenu();
   if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.

@@ -4,26 +4,26 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { titleOf } from './dialogs/list.tsx';
 import { load, save } from './store/persist.ts';
-import { laneOf, warned, type Sending } from './store/outbox.ts';
+import { laneOf, droppedCount, type OutboxItem } from './store/outbox.ts';
 import { dialog } from './store/state.ts';
-import { moment, t } from './i18n/all.ts';
+import { formatDateTime, t } from './i18n/all.ts';
 import { Icon } from './ui/icons.tsx';
 
-/** Warning names one at a time, so that none is closed unseen. */
-export function Warning() {
-  const undone = useSignal<readonly Sending[]>([]);
+/** OutboxWarning names one at a time, so that none is closed unseen. */
+export function OutboxWarning() {
+  const undone = useSignal<readonly OutboxItem[]>([]);
   useEffect(
     () =>
-      void load<Sending>('undone:').then((kept) => {
+      void load<OutboxItem>('undone:').then((kept) => {
         undone.value = [...kept.values()].sort((a, b) => a.at - b.at);
       }),
-    [warned.value],
+    [droppedCount.value],
   );
   const [change, ...rest] = undone.value;
   const close = () => {
     if (change) void save(`undone:${change.id}`, undefined);
     undone.value = rest;
-    void save('warned', (warned.value = rest.length));
+    void save('warned', (droppedCount.value = rest.length));
   };
   return (
     <div class="strip" role="alert">
@@ -52,7 +52,7 @@ const kinds = Object.entries({
 }) as [keyof typeof t.undone, RegExp][];
 
 /** Change has the text of an edit, which is nowhere else. It says nothing of a hidden chat. */
-function Change({ of }: { of: Sending }) {
+function Change({ of }: { of: OutboxItem }) {
   const d = dialog(laneOf(of) ?? 0);
   const [kind] = kinds.find(([, methods]) => methods.test(of.method))!;
   const named = d && !d.settings?.hidden;
@@ -64,11 +64,11 @@ function Change({ of }: { of: Sending }) {
           <bdi>{titleOf(d)}</bdi> ·{' '}
         </>
       )}
-      {moment(of.at)}
+      {formatDateTime(of.at)}
       {named && kind === 'edit' && (
         <>
           {' '}
-          · <bdi>{(of as Sending<'Messages.Edit'>).request.content?.text?.text}</bdi>
+          · <bdi>{(of as OutboxItem<'Messages.Edit'>).request.content?.text?.text}</bdi>
         </>
       )}
     </p>

@@ -61,6 +61,6 @@ export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment
 export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
-export const go = (to: string) => {
+export const navigate = (to: string) => {
   location.hash = to;
 };

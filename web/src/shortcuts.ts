@@ -1,17 +1,17 @@
 // The keys that work everywhere. Those of a part are with the part; profiles/shortcuts.tsx lists all.
 
 import { openShortcuts } from './profiles/open.tsx';
-import { go, route, toAsk, toChat, toTribe } from './route.ts';
-import { asking, toSearch } from './search/state.ts';
+import { navigate, route, toAsk, toChat, toTribe } from './route.ts';
+import { showsResults, focusSearch } from './search/state.ts';
 import { chats } from './store/state.ts';
 
-export function keys(event: KeyboardEvent) {
+export function handleShortcut(event: KeyboardEvent) {
   if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)
     event.preventDefault(); // It is held from before this button had the focus.
   if (event.defaultPrevented || event.isComposing || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
   const act =
     (event.metaKey || event.ctrlKey) && event.key === 'k'
-      ? toSearch
+      ? focusSearch
       : event.altKey && event.key === 'ArrowDown'
         ? () => step(1)
         : event.altKey && event.key === 'ArrowUp'
@@ -38,7 +38,7 @@ function step(by: 1 | -1) {
         ? -1
         : chats.value.length;
   const next = chats.value[now + by];
-  if (next) go(toChat(next.conversation_id!));
+  if (next) navigate(toChat(next.conversation_id!));
 }
 
 /** back goes from what is about a chat to the chat, and from there to its place in the list. */
@@ -46,11 +46,11 @@ function back() {
   const at = route.value;
   const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // An open post knows from which list it is.
   if (up) return up.click();
-  if (at.at === 'tribes' && at.path[0]) return go(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
-  if (at.at === 'ask' && at.who) return go(toAsk());
-  if (at.at === 'chat' && at.files) return go(toChat(at.conversation, 'details'));
-  if (at.at !== 'chat' || at.details) return go(at.at === 'chat' ? toChat(at.conversation) : '#/');
+  if (at.at === 'tribes' && at.path[0]) return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
+  if (at.at === 'ask' && at.who) return navigate(toAsk());
+  if (at.at === 'chat' && at.files) return navigate(toChat(at.conversation, 'details'));
+  if (at.at !== 'chat' || at.details) return navigate(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
-  if (!asking.value) addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
-  go('#/');
+  if (!showsResults.value) addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
+  navigate('#/');
 }

@@ -24,13 +24,13 @@ worker.addEventListener('fetch', (event) => {
     event.respondWith(kept(event.request));
 });
 
-interface Built {
+interface ManifestEntry {
   file: string;
   css?: string[];
 }
 
 async function fill() {
-  const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, Built>);
+  const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, ManifestEntry>);
   const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
   const cache = await caches.open(place);
   const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // They are large, and only for people who use areas.

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 export const axe = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
@@ -14,10 +14,10 @@ for (const [view, settings] of Object.entries({
   'light, on a phone, in Chinese': { colorScheme: 'light', locale: 'zh', ...phone },
   'dark, wide, mirrored': { colorScheme: 'dark', mirrored: true },
 })) {
-  story(`no screen has a barrier or is wider than the window: ${view}`, async (world) => {
+  browserTest(`no screen has a barrier or is wider than the window: ${view}`, async (fixture) => {
     const { mirrored, ...browser } = settings;
-    const ann = await world.person('Ann', { reducedMotion: 'reduce', ...browser }); // Colours are read when they have changed.
-    const places = await busyDay(world, ann);
+    const ann = await fixture.person('Ann', { reducedMotion: 'reduce', ...browser }); // Colours are read when they have changed.
+    const places = await busyDay(fixture, ann);
     await ann.context.addInitScript({ path: axe });
     await ann.page.reload();
     const found = {};
@@ -31,7 +31,7 @@ for (const [view, settings] of Object.entries({
       );
       await ann.page.waitForLoadState('networkidle');
       await ann.page.getByRole('heading', { level: 1 }).first().waitFor();
-      const here = await ann.page.evaluate(barriers);
+      const here = await ann.page.evaluate(accessibilityViolations);
       if (here.length) found[place] = here;
     }
     assert.deepEqual(found, {});
@@ -39,17 +39,17 @@ for (const [view, settings] of Object.entries({
 }
 
 for (const colorScheme of ['light', 'dark']) {
-  story(`menus, sheets and the sign-in page have no barrier: ${colorScheme}`, async (world) => {
-    const ann = await world.person('Ann', { colorScheme, reducedMotion: 'reduce' });
-    const bob = await world.reader('Bob');
-    await bob.says(await world.direct(ann, bob), 'hello');
+  browserTest(`menus, sheets and the sign-in page have no barrier: ${colorScheme}`, async (fixture) => {
+    const ann = await fixture.person('Ann', { colorScheme, reducedMotion: 'reduce' });
+    const bob = await fixture.apiUser('Bob');
+    await bob.says(await fixture.direct(ann, bob), 'hello');
     await ann.context.addInitScript({ path: axe });
     await ann.page.reload();
     await ann.opens('Bob');
     const { page } = ann;
     const found = {};
     const look = async (name) => {
-      const here = await page.evaluate(barriers);
+      const here = await page.evaluate(accessibilityViolations);
       if (here.length) found[name] = here;
       await page.keyboard.press('Escape');
     };
@@ -90,8 +90,8 @@ for (const colorScheme of ['light', 'dark']) {
   });
 }
 
-/** barriers runs in the page. It returns what is wrong with the screen for somebody. */
-export async function barriers() {
+/** accessibilityViolations runs in the page. It returns what is wrong with the screen for somebody. */
+export async function accessibilityViolations() {
   const fading = document
     .getAnimations()
     .filter((a) => a.playState === 'running' && a.effect.getComputedTiming().endTime < 5000);
@@ -105,10 +105,10 @@ export async function barriers() {
 }
 
 /** busyDay gives somebody chats with something of everything in them, and returns the addresses of all screens. */
-async function busyDay(world, ann) {
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
-  const group = await world.group('Sunday paddle', bob, ann);
+async function busyDay(fixture, ann) {
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
+  const group = await fixture.group('Sunday paddle', bob, ann);
   const seq = await bob.says(talk, 'Who still needs a life jacket?');
   await ann.says(talk, 'Мне нужен, размер L 🙏', { reply: { seq } });
   await ann.call('Reactions.React', { conversation_id: talk, request_id: 'r', seq, emoji: ['❤️'] });
@@ -124,15 +124,15 @@ async function busyDay(world, ann) {
     question: 'Which boat?',
     options: ['The red one', '蓝色的'],
   });
-  const eve = await world.reader('Eve');
+  const eve = await fixture.apiUser('Eve');
   const { conversation_id: request } = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.says(request, 'Is the kayak still for sale?');
   await eve.call('Friends.SendRequest', { request_id: 'f', user_id: ann.id, text: 'We met on Sunday' });
-  const cat = await world.reader('Cat');
-  const closed = await world.direct(ann, cat);
+  const cat = await fixture.apiUser('Cat');
+  const closed = await fixture.direct(ann, cat);
   await ann.call('Privacy.Block', { request_id: 'b', user_id: cat.id });
   await ann.hasSide(closed, 'CLOSED');
-  const tribe = await world.tribe(
+  const tribe = await fixture.tribe(
     { name: 'Paddlers', description: 'On Sundays', tags: ['sea'], rules: 'Be kind' },
     ann,
   );
@@ -177,10 +177,10 @@ async function busyDay(world, ann) {
   ];
 }
 
-story('one writes, edits and answers by keyboard alone', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('one writes, edits and answers by keyboard alone', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await bob.opens('Ann');
   const { keyboard } = ann.page;
 
@@ -208,11 +208,11 @@ story('one writes, edits and answers by keyboard alone', async (world) => {
   await hasFocus(ann.row('Bob'));
 });
 
-story('one reacts, votes, forwards and pins by keyboard alone', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const cat = await world.reader('Cat');
-  for (const p of [bob, cat]) await world.direct(ann, p);
+browserTest('one reacts, votes, forwards and pins by keyboard alone', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const cat = await fixture.apiUser('Cat');
+  for (const p of [bob, cat]) await fixture.direct(ann, p);
   await bob.opens('Ann');
   const { keyboard } = ann.page;
   await ann.row('Bob').waitFor();
@@ -272,10 +272,10 @@ story('one reacts, votes, forwards and pins by keyboard alone', async (world) =>
   await ann.sees('shall we?');
 });
 
-story('one makes a group, leads it and changes settings by keyboard alone', async (world) => {
-  const ann = await world.person('Ann');
-  const [bob, cat] = [await world.reader('Bob'), await world.reader('Cat')];
-  for (const p of [bob, cat]) await world.direct(ann, p);
+browserTest('one makes a group, leads it and changes settings by keyboard alone', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const [bob, cat] = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  for (const p of [bob, cat]) await fixture.direct(ann, p);
   const { page } = ann;
   const { keyboard } = page;
   await ann.row('Cat').waitFor();

@@ -1,12 +1,12 @@
-// People sign up and in. Each story has a server of its own, with accounts.
+// People sign up and in. Each test has a server of its own, with accounts.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import jsQR from 'jsqr';
-import { axe, barriers } from './accessibility.test.mjs';
-import { carrier, mailServer, provider } from './signin-services.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { smsGateway, mailServer, oidcProvider } from './signin-services.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
@@ -14,8 +14,8 @@ const noMailServer = { port: 1, stop() {} };
 const address = 'ann@example.org';
 
 function withAccounts(testName, settings, body, { sendsMail = true } = {}) {
-  story(testName, async () => {
-    const [mail, corp, sms] = await Promise.all([sendsMail ? mailServer() : noMailServer, provider(), carrier()]);
+  browserTest(testName, async () => {
+    const [mail, corp, sms] = await Promise.all([sendsMail ? mailServer() : noMailServer, oidcProvider(), smsGateway()]);
     const server = await Server.start(
       ...[
         'accounts=kith',
@@ -121,15 +121,15 @@ class Device {
   async looksAt(text) {
     await this.sees(text);
     await this.page.mouse.move(0, 0);
-    if (process.env.PICTURES)
-      await this.page.screenshot({ path: `${process.env.PICTURES}/account-${text.replaceAll(/\W+/g, '-')}.png` });
+    if (process.env.SCREENSHOTS)
+      await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/account-${text.replaceAll(/\W+/g, '-')}.png` });
     await this.page.evaluate(await readFile(axe, 'utf8'));
-    await until([], () => this.page.evaluate(barriers));
+    await until([], () => this.page.evaluate(accessibilityViolations));
   }
 
   /** scanned returns what a camera reads on the screen. */
   async scanned() {
-    const picture = await this.page.getByRole('img', { name: 'QR code' }).screenshot();
+    const screenshot = await this.page.getByRole('img', { name: 'QR code' }).screenshot();
     const [dots, width, height] = await this.page.evaluate(
       async (bytes) => {
         const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
@@ -137,7 +137,7 @@ class Device {
         canvas.drawImage(image, 0, 0);
         return [canvas.getImageData(0, 0, image.width, image.height).data.join(), image.width, image.height];
       },
-      [...picture],
+      [...screenshot],
     );
     return jsQR(Uint8ClampedArray.from(dots.split(',')), width, height).data;
   }
@@ -407,7 +407,7 @@ withAccounts(
 );
 
 withAccounts('an account is made, told and suspended by the back end of an app', [], async ({ server, device }) => {
-  const key = server.operate('key', 'create', 'shop', '--scope=users,sign_in,system,moderate');
+  const key = server.runCommand('key', 'create', 'shop', '--scope=users,sign_in,system,moderate');
   await server.call(key, 'Users.Create', { user_id: 'dan' });
   const { access_token } = await server.call(key, 'Users.Token', { user_id: 'dan', device_id: 'web' });
   const { conversation_id } = await server.call(access_token, 'Groups.Create', { request_id: '1', name: 'Order 17' });

@@ -1,9 +1,9 @@
-// Albums, "remove me from this picture", and the page that a public tribe has on the open web.
+// Albums, "remove me from this image", and the page that a public tribe has on the open web.
 
 import assert from 'node:assert/strict';
-import { picture } from './samples.mjs';
+import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
 const goes = (person, to) =>
@@ -15,7 +15,7 @@ const sheet = ({ page }) => ({ page: page.getByRole('dialog') });
 const prints = ({ page }) => page.locator('.one-post .prints .tile');
 
 async function adds(person, arts) {
-  const files = await Promise.all(arts.map((art) => picture(art, 600, 400)));
+  const files = await Promise.all(arts.map((art) => sampleImage(art, 600, 400)));
   const [chooser] = await Promise.all([
     person.page.waitForEvent('filechooser'),
     person.page.locator('.one-post').getByRole('button', { name: 'Add photos' }).click(),
@@ -23,15 +23,15 @@ async function adds(person, arts) {
   await chooser.setFiles(files);
 }
 
-story(
+browserTest(
   'two people fill an album, a third has a picture of them removed, and the web sees the rest without a script',
-  async (world) => {
+  async (fixture) => {
     const [ann, bob, cat] = await Promise.all([
-      world.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] }),
-      world.person('Bob'),
-      world.person('Cat', { viewport: { width: 390, height: 780 } }),
+      fixture.person('Ann', { permissions: ['clipboard-read', 'clipboard-write'] }),
+      fixture.person('Bob'),
+      fixture.person('Cat', { viewport: { width: 390, height: 780 } }),
     ]);
-    const conversation_id = await world.tribe({ name: `Album of ${ann.id}`, visibility: 'PUBLIC' }, ann, bob, cat);
+    const conversation_id = await fixture.tribe({ name: `Album of ${ann.id}`, visibility: 'PUBLIC' }, ann, bob, cat);
     await goes(ann, `#/t/${conversation_id}/albums`);
     await button(ann, 'New album').click();
     await sheet(ann).page.getByLabel('Title').fill('Sharp Island');
@@ -52,7 +52,7 @@ story(
     await sheet(bob).page.getByRole('textbox').fill('Cat falls in');
     await button(bob, 'Save').click();
 
-    for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the picture when it is hidden already.
+    for (const p of [ann, bob]) p.refusals.push(404); // A slow page asks for the image when it is hidden already.
     await goes(cat, album);
     await prints(cat).nth(1).click();
     await button(cat, 'Next').click();
@@ -61,10 +61,10 @@ story(
     await button(cat, 'Ask to remove it').click();
     await until(2, () => prints(cat).count());
     await bob.page.getByText('It is hidden, and without an answer it is removed').waitFor();
-    await world.pictured(bob, 'albums-plea');
+    await fixture.screenshot(bob, 'albums-plea');
     await button(bob, 'Remove').click();
     await cat.page.getByText('The picture was removed.').waitFor();
-    await world.pictured(cat, 'albums-answered');
+    await fixture.screenshot(cat, 'albums-answered');
 
     await ann.page.locator('.one-post').getByRole('button', { name: 'Share' }).click();
     await ann.page.getByRole('menuitem', { name: 'Copy link' }).click();
@@ -84,13 +84,13 @@ story(
   },
 );
 
-story('in a large tribe, too, an album that is deleted leaves the screen', async (world) => {
-  world.server = await Server.start('tenants.demo.policy.large_above=3', 'tenants.demo.policy.small_below=2');
+browserTest('in a large tribe, too, an album that is deleted leaves the screen', async (fixture) => {
+  fixture.server = await Server.start('tenants.demo.policy.large_above=3', 'tenants.demo.policy.small_below=2');
   const [ann, bob, ...others] = [
-    await world.person('Ann'),
-    ...(await Promise.all(['Bob', 'Cat', 'Dan'].map((name) => world.reader(name)))),
+    await fixture.person('Ann'),
+    ...(await Promise.all(['Bob', 'Cat', 'Dan'].map((name) => fixture.apiUser(name)))),
   ];
-  const conversation_id = await world.tribe({ name: 'Crowd', visibility: 'PUBLIC' }, bob, ann, ...others);
+  const conversation_id = await fixture.tribe({ name: 'Crowd', visibility: 'PUBLIC' }, bob, ann, ...others);
   await until(true, async () => (await ann.dialog(conversation_id)).info.large);
   const { seq } = await bob.call('Albums.Create', { conversation_id, title: 'Sharp Island' });
   await ann.page.reload();

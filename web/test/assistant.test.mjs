@@ -1,18 +1,18 @@
-// Assistants. Each story has a server of its own, whose model says what the story tells it to.
+// Assistants. Each test has a server of its own, whose model says what the test tells it to.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { axe, barriers } from './accessibility.test.mjs';
-import { Model } from './fake-model.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { FakeModel } from './fake-model.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const sage = 'assistant~sage';
 
 /** withModel gives Ann a browser, and a group in which Bob and Cat have written. */
-async function withModel(world, settings) {
-  const model = (world.model = await Model.start());
+async function withModel(fixture, settings) {
+  const model = (fixture.model = await FakeModel.start());
   const about = {
     url: model.url,
     model: 'tern-14b',
@@ -22,15 +22,15 @@ async function withModel(world, settings) {
     provider: 'Tern Labs',
     privacy: 'https://tern.example/privacy',
   };
-  world.server = await Server.start(...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`));
-  const ann = await world.person('Ann', {
+  fixture.server = await Server.start(...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`));
+  const ann = await fixture.person('Ann', {
     reducedMotion: 'reduce',
     viewport: { width: 1440, height: 900 },
     ...settings,
   });
-  const [bob, cat] = [await world.reader('Bob'), await world.reader('Cat')];
+  const [bob, cat] = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/art/bob.svg' });
-  const group = await world.group('Sunday paddle', ann, bob, cat);
+  const group = await fixture.group('Sunday paddle', ann, bob, cat);
   const meet = await bob.says(group, 'Meet 07:30 at the Sha Ha slipway.');
   const line = await bob.says(group, 'Ann, can you bring the tow line?');
   await cat.says(group, 'My door code is 4711');
@@ -46,30 +46,30 @@ async function opensTalk({ page }) {
   await page.getByRole('link', { name: /^Sage/ }).click();
 }
 
-/** looks checks that a screen has no barrier, and takes its picture. */
-async function looks(world, person, name) {
+/** looks checks that a screen has no barrier, and takes its image. */
+async function looks(fixture, person, name) {
   await person.page.evaluate(await readFile(axe, 'utf8'));
-  assert.deepEqual(await person.page.evaluate(barriers), [], name);
-  await world.pictured(person, `assistant-${name}`);
+  assert.deepEqual(await person.page.evaluate(accessibilityViolations), [], name);
+  await fixture.screenshot(person, `assistant-${name}`);
 }
 
-story('somebody agrees, lets an assistant read a chat, follows a source and reads the receipt', async (world) => {
-  const { model, ann, bob, cat, group, meet, line } = await withModel(world);
+browserTest('somebody agrees, lets an assistant read a chat, follows a source and reads the receipt', async (fixture) => {
+  const { model, ann, bob, cat, group, meet, line } = await withModel(fixture);
   const { page } = ann;
   await cat.call('Privacy.Set', { request_id: 'rule', act: 'SHOW_TO_ASSISTANT', audience: 'NOBODY' });
   await opensTalk(ann);
   await page.getByText('tern-14b').first().waitFor();
   await button(ann, 'Agree and go on').waitFor();
   assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
-  await looks(world, ann, 'consent');
+  await looks(fixture, ann, 'consent');
   await button(ann, 'Agree and go on').click();
   await ann.field.waitFor();
   await button(ann, 'Add a chat or a tribe').click();
   await page.getByRole('radio', { name: 'Sunday paddle' }).check();
-  await looks(world, ann, 'grant');
+  await looks(fixture, ann, 'grant');
   await button(ann, 'Allow').click();
   await page.getByRole('switch', { name: /^Sunday paddle/, checked: true }).waitFor();
-  await looks(world, ann, 'empty');
+  await looks(fixture, ann, 'empty');
 
   await ann.writes('What did we decide for tomorrow?');
   const answer = await model.asked();
@@ -85,11 +85,11 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await ann.log.getByText('tides [99]').waitFor();
   await ann.log.getByText('generated').waitFor();
   await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();
-  await looks(world, ann, 'answer');
+  await looks(fixture, ann, 'answer');
   await button(ann, 'Receipt').click();
   await page.getByRole('dialog').getByText('First names').waitFor();
   await page.getByRole('dialog').getByText('Meet 07:30').waitFor();
-  await looks(world, ann, 'receipt');
+  await looks(fixture, ann, 'receipt');
   await button(ann, 'Close').click();
 
   await bob.call('Messages.Revoke', { request_id: 'oops', conversation_id: group, seq: line });
@@ -106,7 +106,7 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
     .getByRole('list', { name: 'The record of your questions' })
     .getByText(/tern-14b · 2 messages/)
     .waitFor();
-  await looks(world, ann, 'record');
+  await looks(fixture, ann, 'record');
   await page.getByRole('link', { name: 'Privacy', exact: true }).click();
   await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
   await opensTalk(ann);
@@ -115,10 +115,10 @@ story('somebody agrees, lets an assistant read a chat, follows a source and read
   await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
 });
 
-story(
+browserTest(
   'an answer grows through a cut and a reload, can be stopped, and goes when its grant is taken back',
-  async (world) => {
-    const { model, ann, group } = await withModel(world);
+  async (fixture) => {
+    const { model, ann, group } = await withModel(fixture);
     const { page } = ann;
     const shows = (...words) => until(words, () => ann.reads(/word\d/g));
     await agrees(ann);
@@ -127,17 +127,17 @@ story(
     const answer = await model.asked();
     answer.shows('word1');
     await shows('word1');
-    await ann.canWorkAlone();
+    await ann.installWorker();
     ann.link.cut();
     answer.shows('word2');
     await page.getByText('Offline.').waitFor();
-    ann.link.mend();
+    ann.link.restore();
     await shows('word1', 'word2');
     await page.reload();
     await shows('word1', 'word2');
     answer.shows('word3');
     await shows('word1', 'word2', 'word3');
-    await looks(world, ann, 'growing');
+    await looks(fixture, ann, 'growing');
 
     await ann.log.evaluate((log) => {
       // From now on the text is there exactly once, whatever the page does.
@@ -168,7 +168,7 @@ story(
     await ann.writes('I want to kill myself');
     (await model.asked()).ends('I am sorry. Please talk to somebody today.');
     await ann.log.getByRole('link', { name: /helpline/ }).waitFor();
-    await looks(world, ann, 'endings');
+    await looks(fixture, ann, 'endings');
     const { conversation_id: own } = await ann.call('Directs.Open', { request_id: 'again', user_id: sage });
     await ann.call('Messages.Send', {
       request_id: 'where',
@@ -181,12 +181,12 @@ story(
   },
 );
 
-story(
+browserTest(
   'an answer that is forwarded to a tribe is labelled as a post, as a comment and when it is found',
-  async (world) => {
-    const { model, ann } = await withModel(world);
+  async (fixture) => {
+    const { model, ann } = await withModel(fixture);
     await agrees(ann);
-    const tribe = await world.tribe({ name: 'Paddlers' }, ann);
+    const tribe = await fixture.tribe({ name: 'Paddlers' }, ann);
     const seq = await ann.says(tribe, 'When is high tide?');
     const thread = (await ann.call('Comments.Open', { conversation_id: tribe, seq })).conversation_id;
     const talk = (await ann.call('Directs.Open', { user_id: sage })).conversation_id;
@@ -204,15 +204,15 @@ story(
     });
     await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).first());
     await labelled(ann.page.getByRole('article', { name: 'Post by Ann' }).getByRole('listitem'));
-    await looks(world, ann, 'forwarded-feed');
+    await looks(fixture, ann, 'forwarded-feed');
     await ann.page.getByRole('link', { name: '1 comment', exact: true }).click();
     await labelled(ann.page.getByRole('article', { name: 'Comment by Ann' }));
-    await looks(world, ann, 'forwarded-comment');
+    await looks(fixture, ann, 'forwarded-comment');
   },
 );
 
-story('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (world) => {
-  const { model, ann } = await withModel(world, {
+browserTest('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (fixture) => {
+  const { model, ann } = await withModel(fixture, {
     viewport: { width: 390, height: 780 },
     permissions: ['geolocation'],
     geolocation: { latitude: 69.649208, longitude: 18.955324 },
@@ -243,10 +243,10 @@ story('on a phone, somebody tells an assistant their area, and their place stays
   );
 });
 
-story(
+browserTest(
   'a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end',
-  async (world) => {
-    const { model, ann } = await withModel(world);
+  async (fixture) => {
+    const { model, ann } = await withModel(fixture);
     await agrees(ann);
     await opensTalk(ann);
     await ann.writes('Surprise me');
@@ -280,15 +280,15 @@ story(
   },
 );
 
-story(
+browserTest(
   'an assistant is added to a group, answers who mentions it, and a forwarded answer keeps its label',
-  async (world) => {
-    const { model, ann, bob, group } = await withModel(world);
+  async (fixture) => {
+    const { model, ann, bob, group } = await withModel(fixture);
     const { page } = ann;
-    const dan = await world.person('Dan');
+    const dan = await fixture.person('Dan');
     await dan.call('Groups.Join', { conversation_id: group });
     await dan.opens('Sunday paddle');
-    await world.direct(ann, bob);
+    await fixture.direct(ann, bob);
     await page.evaluate((id) => {
       location.hash = `#/c/${id}/details`;
     }, group);
@@ -297,7 +297,7 @@ story(
     await page.getByRole('button', { name: /^Sage/ }).click();
     await page.getByText('An assistant, not a person').waitFor();
     assert.equal(await button(ann, 'Block').count(), 0);
-    await looks(world, ann, 'card');
+    await looks(fixture, ann, 'card');
     await button(ann, 'Close').click();
 
     await ann.opens('Sunday paddle');
@@ -310,18 +310,18 @@ story(
     await ann.log.getByText('Sage can read this group for you.').waitFor();
     await ann.field.press('End');
     await ann.begins('when do we meet?');
-    await looks(world, ann, 'mention');
+    await looks(fixture, ann, 'mention');
     await ann.field.press('Enter');
     const answer = await model.asked();
     answer.shows(`**At half past seven** [${answer.source('07:30')}].`);
     await dan.sees('At half past seven');
     await button(ann, 'Stop').waitFor();
     assert.equal(await button(dan, 'Stop').count(), 0, 'somebody else can stop the answer');
-    await looks(world, ann, 'group-growing');
+    await looks(fixture, ann, 'group-growing');
     answer.ends('\n\nEnjoy!');
     await button(ann, 'Stop').waitFor({ state: 'detached' });
     await dan.sees('Enjoy!');
-    await looks(world, ann, 'group');
+    await looks(fixture, ann, 'group');
 
     await ann.chooses('Forward', 'Enjoy!');
     await page.getByRole('dialog').getByText('Bob', { exact: true }).click();

@@ -3,7 +3,7 @@
 // screen. Other programs on the machine do not change it much.
 // Only the time that an edit takes to reach somebody else is real time. `make bench` runs it.
 
-import { shared, World } from './fixture.mjs';
+import { shared, Fixture } from './fixture.mjs';
 
 const slower = 4;
 const times = 40;
@@ -38,11 +38,11 @@ async function meterOf({ context, page }) {
     slower;
 }
 
-async function measure(world) {
-  const ann = await world.person('Ann');
-  const friends = await Promise.all(['Bob', 'Eve'].map((name) => world.reader(name)));
+async function measure(fixture) {
+  const ann = await fixture.person('Ann');
+  const friends = await Promise.all(['Bob', 'Eve'].map((name) => fixture.apiUser(name)));
   for (const f of friends) {
-    const talk = await world.direct(ann, f);
+    const talk = await fixture.direct(ann, f);
     for (let i = 0; i < 60; i++) await f.says(talk, `${i} ${'of some length '.repeat(i % 7)}`);
   }
   const computed = await meterOf(ann);
@@ -67,7 +67,7 @@ async function measure(world) {
   report('a conversation that was open before', opening, 100);
 
   const [bob] = friends;
-  const talk = await world.direct(ann, bob);
+  const talk = await fixture.direct(ann, bob);
   await ann.opens('Bob');
   const reaching = [];
   for (let i = 0; i < times; i++) {
@@ -85,11 +85,11 @@ async function measure(world) {
   }
   report('an edit, until somebody else sees it', reaching, 1000);
 
-  await ann.canWorkAlone();
+  await ann.installWorker();
   ann.link.cut();
   const address = ann.page.url();
   for (let i = 0; i < 10; i++) {
-    await ann.leaves();
+    await ann.closesPage();
     ann.page = await ann.context.newPage();
     const sinceOpened = await meterOf(ann);
     await ann.page.goto(address);
@@ -101,9 +101,9 @@ async function measure(world) {
 
 await shared.start();
 try {
-  const world = new World();
-  await measure(world);
-  await world.end();
+  const fixture = new Fixture();
+  await measure(fixture);
+  await fixture.end();
 } finally {
   await shared.stop();
 }

@@ -2,26 +2,26 @@
 
 import assert from 'node:assert/strict';
 import { get } from 'node:http';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 
 const KB = 1000;
 
 for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', zh: 'Chinese' })) {
-  story(
+  browserTest(
     `the first visit loads at most 90 KB until chats are readable, the feed 40 KB more, every other screen 25 KB, and nearby with its map 90 KB: in ${language}`,
-    async (world) => {
-      const ann = await world.person('Ann', {
+    async (fixture) => {
+      const ann = await fixture.person('Ann', {
         serviceWorkers: 'block',
         locale,
         permissions: ['geolocation'],
         geolocation: { latitude: 59.33, longitude: 18.07 },
       });
-      const bob = await world.reader('Bob');
-      const talk = await world.direct(ann, bob);
+      const bob = await fixture.apiUser('Bob');
+      const talk = await fixture.direct(ann, bob);
       await bob.says(talk, 'hello');
-      const tribe = await world.tribe({ name: 'Paddlers' }, ann);
+      const tribe = await fixture.tribe({ name: 'Paddlers' }, ann);
       const posted = await ann.says(tribe, 'a post');
-      const meeting = await world.tribe({ name: 'Swimmers' }, ann);
+      const meeting = await fixture.tribe({ name: 'Swimmers' }, ann);
       const [starts, ends] = [24, 26].map((hours) =>
         new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 16),
       );
@@ -33,7 +33,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         ends,
         zone: 'UTC',
       });
-      await ann.leaves();
+      await ann.closesPage();
       await ann.context.addInitScript(() => {
         globalThis.moved = [];
         new PerformanceObserver((list) => {
@@ -41,7 +41,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
             globalThis.moved.push(...e.sources.map((s) => `${e.value}: ${s.node?.textContent?.slice(0, 60)}`));
         }).observe({ type: 'layout-shift', buffered: true });
       });
-      await ann.comes();
+      await ann.opensApp();
       await ann.page.getByText('hello').waitFor();
       await ann.page.waitForLoadState('networkidle');
       const loaded = await files(ann.page);
@@ -144,9 +144,9 @@ async function sizeOf(addresses) {
   return sizes.reduce((a, b) => a + b, 0);
 }
 
-story('what others do cannot use up the requests of a person', async (world) => {
-  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
-  const conversation_id = await world.tribe({ name: 'Paddlers', visibility: 'PUBLIC' }, ann);
+browserTest('what others do cannot use up the requests of a person', async (fixture) => {
+  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
+  const conversation_id = await fixture.tribe({ name: 'Paddlers', visibility: 'PUBLIC' }, ann);
   await eve.call('Groups.Join', { conversation_id });
   await ann.says(conversation_id, 'a post');
   let asked = 0;

@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { axe, barriers } from './accessibility.test.mjs';
-import { Model } from './fake-model.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { FakeModel } from './fake-model.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 /** piledUp lets others talk about a lantern walk while Ann is away. */
-async function piledUp(world, ann, [bob, cat, dan]) {
-  const group = await world.group('Lantern walk', bob, ann, cat, dan);
+async function piledUp(fixture, ann, [bob, cat, dan]) {
+  const group = await fixture.group('Lantern walk', bob, ann, cat, dan);
   const own = await ann.says(group, 'I can help on Friday');
   const plan = await bob.says(
     group,
@@ -31,19 +31,19 @@ async function piledUp(world, ann, [bob, cat, dan]) {
   return { group, plan, asked: asked.seq };
 }
 
-story(
+browserTest(
   'what was missed is quoted with its reasons, leads to its message, and forgets what is deleted',
-  async (world) => {
-    const ann = await world.person('Ann', { reducedMotion: 'reduce' });
-    const others = [await world.reader('Bob'), await world.reader('Cat'), await world.reader('Dan')];
-    await ann.leaves();
-    const { group, asked } = await piledUp(world, ann, others);
+  async (fixture) => {
+    const ann = await fixture.person('Ann', { reducedMotion: 'reduce' });
+    const others = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat'), await fixture.apiUser('Dan')];
+    await ann.closesPage();
+    const { group, asked } = await piledUp(fixture, ann, others);
     await until(1, async () => (await ann.call('Catchup.Overview', {})).dialogs?.length); // Until her entity has heard that she has joined.
-    await ann.comes();
+    await ann.opensApp();
     await ann.row('Lantern walk').getByText('ha 24').waitFor();
     await ann.opens('Lantern walk');
     await ann.log.getByRole('button', { name: 'What did I miss?' }).waitFor();
-    await world.pictured(ann, 'divider');
+    await fixture.screenshot(ann, 'divider');
     await ann.log.getByRole('button', { name: 'What did I miss?' }).click();
     const sheet = ann.page.getByRole('dialog', { name: 'What did I miss?' });
     await sheet
@@ -53,8 +53,8 @@ story(
       .waitFor();
     await sheet.getByRole('link', { name: /ladder.*Question without a reply/ }).waitFor();
     await ann.page.evaluate(await readFile(axe, 'utf8'));
-    await until([], () => ann.page.evaluate(barriers));
-    await world.pictured(ann, 'missed');
+    await until([], () => ann.page.evaluate(accessibilityViolations));
+    await fixture.screenshot(ann, 'missed');
 
     await others[2].call('Messages.Revoke', { conversation_id: group, seq: asked });
     await sheet.getByText('cut the sticks').waitFor({ state: 'detached' });
@@ -64,18 +64,18 @@ story(
   },
 );
 
-story('the overview says who said what, and one press lets an assistant read only that', async (world) => {
-  const model = (world.model = await Model.start());
-  world.server = await Server.start(
+browserTest('the overview says who said what, and one press lets an assistant read only that', async (fixture) => {
+  const model = (fixture.model = await FakeModel.start());
+  fixture.server = await Server.start(
     `assistants.sage.url=${model.url}`,
     'assistants.sage.model=tern',
     'assistants.sage.name=Sage',
   );
-  const ann = await world.person('Ann', { reducedMotion: 'reduce' });
-  const { group, plan } = await piledUp(world, ann, [
-    await world.reader('Bob'),
-    await world.reader('Cat'),
-    await world.reader('Dan'),
+  const ann = await fixture.person('Ann', { reducedMotion: 'reduce' });
+  const { group, plan } = await piledUp(fixture, ann, [
+    await fixture.apiUser('Bob'),
+    await fixture.apiUser('Cat'),
+    await fixture.apiUser('Dan'),
   ]);
   await ann.call('Consents.Give', { purpose: 'assistants', version: 1 });
   await ann.call('Reminders.Set', { conversation_id: group, seq: plan, at: Date.now() + 86_400_000 });
@@ -88,7 +88,7 @@ story('the overview says who said what, and one press lets an assistant read onl
   await said.getByRole('article', { name: 'Cat' }).getByRole('link', { name: 'ladder' }).waitFor();
   await said.getByRole('article', { name: 'Bob' }).waitFor();
   await ann.page.evaluate(await readFile(axe, 'utf8'));
-  await until([], () => ann.page.evaluate(barriers));
+  await until([], () => ann.page.evaluate(accessibilityViolations));
 
   await said.getByRole('button', { name: 'Ask Sage to sum it up' }).click();
   await ann.sees('Who said what about lighthouse?');
@@ -100,16 +100,16 @@ story('the overview says who said what, and one press lets an assistant read onl
   );
 });
 
-story(
+browserTest(
   'a reminder takes its time from the text, comes back above every screen, and shows nothing of a deleted message',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     const seq = await bob.says(talk, 'Dinner in 3 days at 7pm');
     const reminders = async () => (await ann.call('Reminders.List', {})).reminders ?? [];
     await ann.chooses('Remind me', 'Dinner in 3 days at 7pm');
     const before = ann.page.getByRole('button', { name: /An hour before.*18:00/ });
     await before.waitFor();
-    await world.pictured(ann, 'remind');
+    await fixture.screenshot(ann, 'remind');
     await before.click();
     await until([seq], async () => (await reminders()).map((r) => r.seq));
 
@@ -118,7 +118,7 @@ story(
     await strip.getByRole('link', { name: 'Dinner' }).waitFor();
     await ann.page.reload();
     await strip.getByRole('link', { name: 'Dinner' }).waitFor();
-    await world.pictured(ann, 'due');
+    await fixture.screenshot(ann, 'due');
     await bob.call('Messages.Revoke', { conversation_id: talk, seq });
     await strip.getByText('cannot be shown').waitFor();
     await strip.getByRole('button', { name: 'Done' }).click();

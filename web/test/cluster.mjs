@@ -6,17 +6,17 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { program, Server } from './server.mjs';
+import { binary, Server } from './server.mjs';
 import { until } from './fixture.mjs';
 
-const run = async (...words) => (await promisify(execFile)(program, words)).stdout;
+const run = async (...words) => (await promisify(execFile)(binary, words)).stdout;
 const isReady = (node) =>
   fetch(`http://${node.internal}/readyz`).then(
     (r) => r.ok,
     () => false,
   );
 
-/** A Cluster begins as a single server. For a World it is a Server. */
+/** A Cluster begins as a single server. For a Fixture it is a Server. */
 export class Cluster extends Server {
   static async start() {
     const cluster = new Cluster();
@@ -102,7 +102,7 @@ export class Cluster extends Server {
 
   async stop() {
     this.front.close();
-    this.doors.destroy();
+    this.agent.destroy();
     for (const node of this.nodes) node.process.kill('SIGKILL');
     await Promise.allSettled(this.nodes.map((node) => node.stop())); // Each says that it was killed.
   }

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.mjs';
-import { picture } from './samples.mjs';
-import { story } from './browser-test.mjs';
+import { sampleImage } from './samples.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const numbered = /\w+ \d+\./g;
@@ -72,23 +72,23 @@ async function scrollsBack(person) {
   return all;
 }
 
-async function sendsPicture({ page }) {
+async function sendsImage({ page }) {
   await page.getByRole('button', { name: 'Add', exact: true }).click();
   const [chooser] = await Promise.all([
     page.waitForEvent('filechooser'),
     page.getByRole('menuitem', { name: 'Photo or video' }).click(),
   ]);
-  await chooser.setFiles(await picture('dawn'));
+  await chooser.setFiles(await sampleImage('dawn'));
   await page.getByRole('dialog').getByRole('button', { name: 'Send', exact: true }).click();
 }
 
-story(
+browserTest(
   'cluster: two people talk while a server grows to three nodes, is restarted, and loses first its leader and then two nodes',
-  async (world, t) => {
-    const cluster = (world.server = await Cluster.start());
-    const both = [await world.person('Ann'), await world.person('Bob')];
+  async (fixture, t) => {
+    const cluster = (fixture.server = await Cluster.start());
+    const both = [await fixture.person('Ann'), await fixture.person('Bob')];
     const [ann, bob] = both;
-    await world.direct(ann, bob);
+    await fixture.direct(ann, bob);
     await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
     for (const p of both) p.link.wasDown = true; // Browsers log each connection that a node ends.
     for (const p of both) await p.page.evaluate(watch);
@@ -119,7 +119,7 @@ story(
       await chat.goesOn();
       await Promise.all(cluster.nodes.filter((node) => node !== last).map((node) => cluster.ends(node, 'SIGKILL')));
       ann.link.cut();
-      ann.link.mend();
+      ann.link.restore();
       await until(false, async () => (await cluster.ready()).includes(last));
       await cluster.ends(last, 'SIGTERM');
       await cluster.recovers(last);
@@ -159,34 +159,34 @@ story(
   },
 );
 
-story(
+browserTest(
   'cluster: people on different nodes see each other and their pictures, and the console sees a node go',
-  async (world) => {
-    const cluster = (world.server = await Cluster.start());
+  async (fixture) => {
+    const cluster = (fixture.server = await Cluster.start());
     await cluster.grows();
     const [ann, bob] = await Promise.all(
-      ['Ann', 'Bob'].map((name, i) => Object.assign(world, { server: cluster.nodes[i + 1] }).person(name)),
+      ['Ann', 'Bob'].map((name, i) => Object.assign(fixture, { server: cluster.nodes[i + 1] }).person(name)),
     ).finally(() => {
-      world.server = cluster;
+      fixture.server = cluster;
     });
-    await world.direct(ann, bob);
+    await fixture.direct(ann, bob);
     await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
     const online = bob.page.getByRole('region', { name: 'Ann' }).getByText('online');
     await online.waitFor();
-    await sendsPicture(ann);
+    await sendsImage(ann);
     await until(true, () =>
       bob.log.locator('img[src^="blob:"]').evaluateAll((all) => all.some((image) => image.naturalWidth > 0)),
     );
-    await ann.leaves();
+    await ann.closesPage();
     await cluster.ends(cluster.nodes[1], 'SIGKILL');
     await online.waitFor({ state: 'detached' });
 
     const page = await bob.context.browser().newPage();
-    await page.goto(cluster.nodes[0].operate('console'));
+    await page.goto(cluster.nodes[0].runCommand('console'));
     await page.getByRole('link', { name: 'Away: node-2' }).click();
     await page.getByRole('row', { name: /node-2 away for/ }).waitFor();
     await page.getByText('One more loss would stop the cluster.').waitFor();
-    await world.pictured({ page }, 'console-cluster');
+    await fixture.screenshot({ page }, 'console-cluster');
     await page.close();
   },
 );

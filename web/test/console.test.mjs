@@ -1,19 +1,19 @@
-// An operator in the console. Each story has a server of its own, with a webhook.
+// An operator in the console. Each test has a server of its own, with a webhook.
 
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { json } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { axe, barriers } from './accessibility.test.mjs';
-import { listening } from './signin-services.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { listenOnFreePort } from './signin-services.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
 function inConsole(testName, body) {
-  story(testName, async () => {
-    const [endpoint, port] = await listening();
+  browserTest(testName, async () => {
+    const [endpoint, port] = await listenOnFreePort();
     const hook = { url: `http://127.0.0.1:${port}`, status: 200, taken: [] };
     endpoint.on('request', async (request, reply) => {
       const event = await json(request).catch(() => {}); // A browser asks, too.
@@ -29,7 +29,7 @@ function inConsole(testName, body) {
         'insecure_private_addresses=true',
       ].map((s) => `tenants.demo.webhook.${s}`),
     );
-    const [contexts, errors, link, ann] = [[], [], server.operate('console'), server.token('ann', 'phone')];
+    const [contexts, errors, link, ann] = [[], [], server.runCommand('console'), server.token('ann', 'phone')];
     const open = async (url) => {
       const context = await shared.context({ viewport: { width: 1360, height: 900 }, reducedMotion: 'reduce' });
       contexts.push(context);
@@ -111,7 +111,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     navigator.clipboard.writeText = async (text) => {
       window.copied = text;
     };
-  }); // All stories share the real one.
+  }); // All tests share the real one.
   const pages = {
     '': 'Messages.Send',
     users: '<b>Ann</b>',
@@ -137,7 +137,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     }, path);
     await page.sees(text);
     if (path === 'storage' || path === 'configuration') await page.getByRole('searchbox').fill('device'); // All rows are alike, and axe is slow.
-    await until([], () => page.evaluate(barriers));
+    await until([], () => page.evaluate(accessibilityViolations));
     await page.presses('Copy as curl');
     JSON.parse(execSync(`${await page.evaluate(() => window.copied)} --silent --fail`));
   }
@@ -163,7 +163,7 @@ inConsole(
     assert.equal(await page.evaluate(() => document.cookie), '');
     await (await open(link)).sees('This link was used before');
     await page.sees('You are not signed in');
-    await page.goto(server.operate('console'));
+    await page.goto(server.runCommand('console'));
     await page.presses('Sign out of the console');
     await page.sees(/You are (not signed in|signed out)/);
   },

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { latLngToCell } from 'h3-js';
-import { axe, barriers } from './accessibility.test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 /** Twelve hours pass in 72 seconds. That is the latest at which people hear of a meeting. */
@@ -14,13 +14,13 @@ const hours = { timeout: 120_000 };
 
 const quay = { latitude: 22.208123, longitude: 114.028456, accuracy: 20 };
 
-story(
+browserTest(
   'three people in a town find each other by area; two have met, wave and write; one withdraws and is gone',
-  async (world) => {
-    world.server = await Server.town(clock);
+  async (fixture) => {
+    fixture.server = await Server.town(clock);
     const all = [];
     for (const name of ['Ann', 'Bob', 'Cat'])
-      all.push(await world.visitor(name, { geolocation: quay, permissions: ['geolocation'], reducedMotion: 'reduce' }));
+      all.push(await fixture.visitor(name, { geolocation: quay, permissions: ['geolocation'], reducedMotion: 'reduce' }));
     const [ann, bob, cat] = all;
     const presses = (p, name) => p.page.getByRole('button', { name }).first().click();
     const near = (p, name) => p.page.getByRole('list', { name: /^Within/ }).getByRole('button', { name });
@@ -45,18 +45,18 @@ story(
     await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
     await cat.call('Interests.Set', { tags: ['tea', 'chess'] });
     await cat.page.getByRole('button', { name: /周伯.*tea/ }).waitFor();
-    await world.pictured(cat, 'town-interests');
+    await fixture.screenshot(cat, 'town-interests');
     await cat.page.getByRole('link', { name: 'Places' }).click();
     await cat.page.getByRole('list', { name: 'Places' }).getByRole('link', { name: 'Harbour Notices' }).waitFor();
-    await world.pictured(cat, 'town-places');
+    await fixture.screenshot(cat, 'town-places');
     await ann.page.evaluate(await readFile(axe, 'utf8'));
-    assert.deepEqual(await ann.page.evaluate(barriers), []);
+    assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
 
     await presses(ann, 'Wave Bob Keane');
     await ann.page.getByRole('button', { name: 'Waved Bob Keane' }).waitFor();
     await presses(bob, 'Wave Ann Orlova');
     await met(ann, 'You both waved').filter({ hasText: 'Bob Keane' }).waitFor();
-    await world.pictured(ann, 'town');
+    await fixture.screenshot(ann, 'town');
 
     await cat.page.goto(`${cat.link.url}/#/settings/terms`);
     await cat.page.getByRole('switch', { name: 'Your area, for people nearby' }).click();
@@ -77,9 +77,9 @@ story(
   },
 );
 
-story("with a fast clock the page takes its fixes as fast, so one can watch one's own tick", async (world) => {
-  world.server = await Server.town(clock);
-  const ann = await world.visitor('Ann', {
+browserTest("with a fast clock the page takes its fixes as fast, so one can watch one's own tick", async (fixture) => {
+  fixture.server = await Server.town(clock);
+  const ann = await fixture.visitor('Ann', {
     geolocation: { latitude: 48.861, longitude: 2.336, accuracy: 20 },
     permissions: ['geolocation'],
   });
@@ -92,15 +92,15 @@ story("with a fast clock the page takes its fixes as fast, so one can watch one'
   await until(latLngToCell(48.853, 2.369, 8), async () => (await ann.call('Nearby.State')).area);
 });
 
-story('what a phone has paired can be renamed and unpaired, and its history stays', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('what a phone has paired can be renamed and unpaired, and its history stays', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.call('Accessories.Pair', { fingerprint: btoa('0123456789abcdef'), name: 'Badge' });
   await ann.page.goto(`${ann.link.url}/#/settings/devices`);
   const presses = (name) => ann.page.getByRole('button', { name }).click();
   await presses('Badge');
   await ann.page.getByRole('textbox', { name: 'Name' }).fill('Festival pass');
   await presses('Save');
-  await world.pictured(ann, 'accessories');
+  await fixture.screenshot(ann, 'accessories');
   await presses('Festival pass');
   await presses(/^Unpair$/);
   await presses('History');

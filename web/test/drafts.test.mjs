@@ -1,14 +1,14 @@
 // What people have written is not lost.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const draftOf = async (person, talk) =>
   (await person.call('Dialogs.List')).dialogs.find((d) => d.conversation_id === talk).settings?.draft?.text;
 
-story('a draft outlasts a reload', async (world) => {
-  const { ann, talk } = await world.chat();
+browserTest('a draft outlasts a reload', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
   await ann.begins('half a thought');
   await ann.page.reload();
   await until('half a thought', () => draftOf(ann, talk));
@@ -18,8 +18,8 @@ story('a draft outlasts a reload', async (world) => {
   await until('', () => ann.field.inputValue());
 });
 
-story('a draft outlasts the edit of an earlier message', async (world) => {
-  const { ann, talk } = await world.chat();
+browserTest('a draft outlasts the edit of an earlier message', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
   await ann.says(talk, 'helo');
   await ann.begins('half a thought');
   await ann.chooses('Edit', 'helo');
@@ -30,9 +30,9 @@ story('a draft outlasts the edit of an earlier message', async (world) => {
   assert.equal(await ann.field.inputValue(), 'half a thought');
 });
 
-story('a draft from another device is shown, and looking at it does not delete it', async (world) => {
-  const { ann, talk } = await world.chat();
-  await world.group('Choir', ann);
+browserTest('a draft from another device is shown, and looking at it does not delete it', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
+  await fixture.group('Choir', ann);
   await ann.writes('hello');
   await ann.begins('from the desk');
   await ann.opens('Choir');
@@ -45,14 +45,14 @@ story('a draft from another device is shown, and looking at it does not delete i
   assert.equal(await draftOf(ann, talk), 'from the phone');
 });
 
-story('a reply to a message that is deleted meanwhile is sent without the quote', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a reply to a message that is deleted meanwhile is sent without the quote', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const [first, second] = [await bob.says(talk, 'first'), await bob.says(talk, 'second')];
   await ann.sees('second');
   await ann.goesOffline();
   await ann.answers('first', 'too late');
   await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
-  ann.link.mend();
+  ann.link.restore();
   await until('too late', async () => (await bob.call('Dialogs.List')).dialogs[0].state.last.body.content.text.text);
 
   await ann.chooses('Reply', 'second');
@@ -61,40 +61,40 @@ story('a reply to a message that is deleted meanwhile is sent without the quote'
   await ann.page.getByText('Reply to Bob').waitFor({ state: 'detached' });
 });
 
-story('the list of chats says that a message was not sent', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('the list of chats says that a message was not sent', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await ann.goesOffline();
   await ann.writes('hello');
   await ann.call('Privacy.Block', { user_id: bob.id });
   await ann.hasSide(talk, 'CLOSED');
-  ann.link.mend();
+  ann.link.restore();
   await ann.row('Not sent: hello').waitFor();
   assert.ok((await ann.log.getByText('unblock').boundingBox()).height > 10, 'the reason cannot be seen');
 });
 
-story('a waiting message can be discarded in any tab, and any tab sends the others', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a waiting message can be discarded in any tab, and any tab sends the others', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await ann.page.reload(); // The device keeps the chat from now on.
   await ann.field.waitFor();
   await ann.goesOffline();
   await ann.writes('angry words');
   const first = ann.page;
-  await ann.comes();
+  await ann.opensApp();
   await ann.opens('Bob');
   await ann.writes('kind words');
   await ann.chooses('Discard', 'angry words');
   await first.getByRole('log').getByText('angry words').waitFor({ state: 'detached' });
   await ann.page.reload();
   await ann.sees('kind words');
-  await ann.leaves();
-  ann.link.mend();
+  await ann.closesPage();
+  ann.link.restore();
   await until(['kind words'], async () =>
     JSON.stringify(await bob.call('Messages.History', { conversation_id: talk })).match(/\w+ words/g),
   );
 });
 
-story('an edit that is refused is back in the field', async (world) => {
-  const { ann, talk } = await world.chat();
+browserTest('an edit that is refused is back in the field', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
   await ann.says(talk, 'short');
   await ann.edits('short', 'w'.repeat(5000));
   await ann.page.getByRole('alert').getByText('5000').waitFor();

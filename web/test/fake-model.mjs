@@ -1,11 +1,11 @@
-// A model that speaks the OpenAI API and says what a story tells it to, piece by piece.
+// A model that speaks the OpenAI API and says what a test tells it to, piece by piece.
 
 import { createServer } from 'node:http';
 import { until } from './fixture.mjs';
 
-export class Model {
+export class FakeModel {
   static async start() {
-    const model = new Model();
+    const model = new FakeModel();
     model.server = createServer((request, reply) => void model.#hear(request, reply));
     await new Promise((resolve) => model.server.listen(0, '127.0.0.1', resolve));
     model.url = `http://127.0.0.1:${model.server.address().port}/v1`;
@@ -40,7 +40,7 @@ class Answer {
   constructor({ messages }, reply) {
     this.shown = messages.map((m) => m.content).join('\n'); // All that has left the server.
     this.#reply = reply;
-    this.#alive = setInterval(() => this.says(' '), 5000); // A story on a busy machine must not look like a silent model.
+    this.#alive = setInterval(() => this.says(' '), 5000); // A test on a busy machine must not look like a silent model.
     this.closed = new Promise((resolve) => reply.on('close', resolve)).then(() => clearInterval(this.#alive));
   }
 

@@ -8,14 +8,14 @@ import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import ece from 'http_ece';
 
-export class Pushes {
+export class FakePushService {
   /** subscription is the one that the browser has, if any. */
   subscription;
   #failures = [];
 
   /** serve becomes the push service of somebody's browser, from their next page on. */
   static async serve(person) {
-    const pushes = new Pushes();
+    const pushes = new FakePushService();
     pushes.server = createServer((request, reply) =>
       pushes
         .#take(request)
@@ -28,8 +28,8 @@ export class Pushes {
     await once(pushes.server.listen(0, '127.0.0.1'), 'listening');
     pushes.origin = `http://127.0.0.1:${pushes.server.address().port}`;
     await person.context.exposeFunction('pushService', (what, key) => pushes.#asked(what, key));
-    await person.context.addInitScript(standIn);
-    await person.canWorkAlone();
+    await person.context.addInitScript(installFakePushManager);
+    await person.installWorker();
     await pushes.#attach(person);
     return pushes;
   }
@@ -72,7 +72,7 @@ export class Pushes {
     assert.match(request.headers.ttl, /^\d+$/);
     assert.equal(request.headers['content-encoding'], 'aes128gcm');
     const data = ece.decrypt(body, { version: 'aes128gcm', privateKey: secret, authSecret: keys.auth }).toString();
-    await this.browser.send('ServiceWorker.deliverPushMessage', { ...this.registration, data }).catch(() => {}); // The story has ended. If not, it misses the push.
+    await this.browser.send('ServiceWorker.deliverPushMessage', { ...this.registration, data }).catch(() => {}); // The test has ended. If not, it misses the push.
     return 201;
   }
 
@@ -124,8 +124,8 @@ function checkVapid(authorization, key, origin) {
   assert.ok(exp * 1000 > Date.now() && exp * 1000 <= Date.now() + 86_400_000, `the signature ends at ${exp}`);
 }
 
-/** standIn runs in the page, and leads its subscriptions to this service. */
-function standIn() {
+/** installFakePushManager runs in the page, and leads its subscriptions to this service. */
+function installFakePushManager() {
   if (!globalThis.PushManager) return;
   const subscription = (s) =>
     s

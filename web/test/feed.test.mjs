@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { latLngToCell } from 'h3-js';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const tromso = { latitude: 69.649208, longitude: 18.955324 };
 
-story(
+browserTest(
   'somebody finds a tribe by a word and by its area, reads it in their feed, and chooses recommendations',
-  async (world) => {
-    const ann = await world.person('Ann', { permissions: ['geolocation'], geolocation: tromso });
-    const [bob, ...others] = await Promise.all(['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => world.reader(name)));
+  async (fixture) => {
+    const ann = await fixture.person('Ann', { permissions: ['geolocation'], geolocation: tromso });
+    const [bob, ...others] = await Promise.all(['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => fixture.apiUser(name)));
     const { page } = ann;
     const founds = async (name, more) =>
       (await bob.call('Tribes.Create', { request_id: name, name, visibility: 'PUBLIC', tags: ['skiff'], ...more }))

@@ -1,11 +1,11 @@
-// Pictures, voice, films and documents.
+// Images, voice, videos and documents.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { axe, barriers } from './accessibility.test.mjs';
-import { fetched, film, picture, sound, upload } from './samples.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { fetchFile, sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
 const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
@@ -39,7 +39,7 @@ async function sends(person, caption) {
   await sheet(person).waitFor({ state: 'detached' });
 }
 
-/** widths are those of the fetched pictures in a part of the page. */
+/** widths are those of the fetched images in a part of the page. */
 const widths = (part) => part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
 
 const history = async (person, conversation_id) =>
@@ -47,7 +47,7 @@ const history = async (person, conversation_id) =>
 
 async function hasNoBarrier({ page }) {
   if (!(await page.evaluate(() => Boolean(globalThis.axe)))) await page.evaluate(await readFile(axe, 'utf8'));
-  assert.deepEqual(await page.evaluate(barriers), []);
+  assert.deepEqual(await page.evaluate(accessibilityViolations), []);
 }
 
 async function saved(person, click) {
@@ -70,18 +70,18 @@ const blobsKept = (person) =>
     `kith/demo/${person.id}`,
   );
 
-story(
+browserTest(
   'files: pictures that are chosen, pasted and dropped arrive, and are looked at one after the other',
-  async (world) => {
+  async (fixture) => {
     const [ann, bob] = [
-      await world.person('Ann', { reducedMotion: 'reduce' }),
-      await world.person('Bob', { reducedMotion: 'reduce', colorScheme: 'dark' }),
+      await fixture.person('Ann', { reducedMotion: 'reduce' }),
+      await fixture.person('Bob', { reducedMotion: 'reduce', colorScheme: 'dark' }),
     ];
-    const talk = await world.direct(ann, bob);
+    const talk = await fixture.direct(ann, bob);
     const [dawn, cove, dusk] = [
-      await picture('dawn'),
-      await picture('cove', 600, 900),
-      await picture('dusk', 800, 500),
+      await sampleImage('dawn'),
+      await sampleImage('cove', 600, 900),
+      await sampleImage('dusk', 800, 500),
     ];
     const seq = await bob.says(talk, 'How was it?');
     await ann.opens('Bob');
@@ -119,7 +119,7 @@ story(
     await until(3, () => bob.log.locator('img[src^="data:"]').count());
     answer();
     await until([1280, 213, 320], () => widths(bob.log));
-    assert.deepEqual(await place(), before, 'text moved while pictures were loaded');
+    assert.deepEqual(await place(), before, 'text moved while images were loaded');
     await ann.edits('Later', 'In the evening');
     await bob.sees('In the evening');
     await hasNoBarrier(bob);
@@ -159,8 +159,8 @@ story(
   },
 );
 
-story('files: what is no picture goes as a document, byte for byte, and its owner can delete it', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('files: what is no image goes as a document, byte for byte, and its owner can delete it', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   ann.refusals = [400, 410];
   const heic = { name: 'IMG_1.heic', mimeType: 'image/heic', buffer: Buffer.from('ftypheic') };
   await attaches(ann, heic);
@@ -171,11 +171,11 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
     buffer: heic.buffer,
   });
 
-  const whole = await picture('dawn');
+  const whole = await sampleImage('dawn');
   const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
   await attaches(ann, half);
   await sends(ann);
-  await ann.log.getByText('this is not a whole picture').waitFor();
+  await ann.log.getByText('this is not a whole image').waitFor();
   await button(ann.log, 'Not sent. Try again').click();
   await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
   await ann.page
@@ -198,12 +198,12 @@ story('files: what is no picture goes as a document, byte for byte, and its owne
   await ann.sees('This file was deleted');
 });
 
-story('files: a voice message is recorded and played, one at a time', async (world) => {
-  const [ann, bob] = [await world.person('Ann', { permissions: ['microphone'] }), await world.person('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('files: a voice message is recorded and played, one at a time', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { permissions: ['microphone'] }), await fixture.person('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await ann.call('Messages.Send', {
     conversation_id: talk,
-    content: { voice: { media: await upload(ann, sound(60)), duration_ms: 60_000 } },
+    content: { voice: { media: await upload(ann, sampleAudio(60)), duration_ms: 60_000 } },
   });
   await ann.opens('Bob');
   await bob.opens('Ann');
@@ -244,22 +244,22 @@ story('files: a voice message is recorded and played, one at a time', async (wor
   await until(3, async () => (await history(bob, talk)).length);
 });
 
-story(
-  'files: a film arrives once and whole over a connection that breaks, with a reload and a second tab',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
-    const talk = await world.direct(ann, bob);
-    const sample = await film(40e6);
+browserTest(
+  'files: a video arrives once and whole over a connection that breaks, with a reload and a second tab',
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
+    const talk = await fixture.direct(ann, bob);
+    const sample = await sampleVideo(40e6);
     await ann.opens('Bob');
     await bob.opens('Ann');
-    await ann.canWorkAlone();
+    await ann.installWorker();
     const path = join(shared.server.dir, sample.name); // Playwright is slow with so many bytes.
     await writeFile(path, sample.buffer);
     await attaches(ann, path);
     await ann.page.getByText('may tell where it was taken').waitFor();
     const breaks = async () => {
       ann.link.cutAfter(9e6);
-      ann.link.mend();
+      ann.link.restore();
       await until('cut', () => ann.link.state);
     };
     await Promise.all([breaks(), sends(ann, 'The whole morning')]);
@@ -268,16 +268,16 @@ story(
 
     await ann.context.route('**/v1/uploads/*', (route) => route.fulfill({ status: 507 }));
     ann.refusals = [409, 423, 507];
-    ann.link.mend();
+    ann.link.restore();
     await ann.writes('It is on its way');
     await bob.sees('It is on its way');
     await ann.page.reload();
     await ann.sees('The whole morning');
     const first = ann.page;
-    await ann.comes();
+    await ann.opensApp();
     await ann.opens('Bob');
     await Promise.all([breaks(), ann.context.unrouteAll()]);
-    ann.link.mend();
+    ann.link.restore();
     await bob.sees('The whole morning');
     for (const page of [first, ann.page])
       await until([0, 1], async () => [
@@ -311,12 +311,12 @@ story(
   },
 );
 
-story(
+browserTest(
   'files: an upload that is cancelled leaves nothing behind, and signing out takes waiting files off the device',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     await ann.context.route('**/v1/uploads/*', () => {});
-    const sample = await picture('dawn', 300, 200);
+    const sample = await sampleImage('dawn', 300, 200);
     await attaches(ann, sample);
     await sends(ann);
     await until([1, 1], async () => [await blobsKept(ann), (await ann.call('Files.List')).files?.length]);
@@ -335,16 +335,16 @@ story(
   },
 );
 
-story(
+browserTest(
   'files: a picture that is being checked appears by itself, one that could not be loaded can be tried again, and a deleted one goes',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     ann.refusals = [409, 410, 503];
     let answer = { status: 409, json: { code: 'conflict' } };
     await ann.context.route('**/v1/files/**', (route) => (answer ? route.fulfill(answer) : route.continue()));
     await bob.call('Messages.Send', {
       conversation_id: talk,
-      content: { image: { media: await upload(bob, await picture('dawn', 300, 200)) } },
+      content: { image: { media: await upload(bob, await sampleImage('dawn', 300, 200)) } },
     });
     await ann.sees('Being checked…');
     answer = { status: 503, json: { code: 'overloaded' } };
@@ -375,10 +375,10 @@ story(
   },
 );
 
-story('files: who is removed from a group cannot fetch them', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.person('Bob')];
-  const conversation_id = await world.group('Paddle', ann, bob);
-  const media = await upload(ann, await picture('dawn'));
+browserTest('files: who is removed from a group cannot fetch them', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.person('Bob')];
+  const conversation_id = await fixture.group('Paddle', ann, bob);
+  const media = await upload(ann, await sampleImage('dawn'));
   const { seq } = await ann.call('Messages.Send', { conversation_id, content: { image: { media } } });
   await bob.opens('Paddle');
   await button(bob.log, 'Photo').click();
@@ -386,19 +386,19 @@ story('files: who is removed from a group cannot fetch them', async (world) => {
   const { path } = await bob.call('Files.Link', { file: { ...media, conversation_id, seq } });
   bob.refusals = [403];
   await ann.call('Groups.Remove', { request_id: 'out', conversation_id, user_id: bob.id });
-  assert.equal((await fetched(bob, media.ref, conversation_id, seq)).status, 403);
+  assert.equal((await fetchFile(bob, media.ref, conversation_id, seq)).status, 403);
   assert.equal(await bob.page.evaluate(async (path) => (await fetch(path)).status, path), 403);
   await until([], () => widths(bob.page));
 });
 
-story('files: a picture that opens once does so once, and its sender does not learn when', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
-  await world.direct(ann, bob);
+browserTest('files: an image that opens once does so once, and its sender does not learn when', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
-  await attaches(ann, await picture('night', 1600, 900));
+  await attaches(ann, await sampleImage('night', 1600, 900));
   await sheet(ann).getByRole('switch', { name: 'Opens once' }).check();
-  await hands(ann, 'paste', await picture('dawn', 300, 200));
+  await hands(ann, 'paste', await sampleImage('dawn', 300, 200));
   await sheet(ann).getByText('Only a single photo can open once').waitFor();
   assert.ok(await button(sheet(ann), 'Send').isDisabled());
   await button(sheet(ann), 'Remove dawn.jpg').click();
@@ -417,7 +417,7 @@ story('files: a picture that opens once does so once, and its sender does not le
   await bob.sees('No longer available');
   await bob.page.reload();
   await bob.sees('No longer available');
-  await bob.canWorkAlone();
+  await bob.installWorker();
   bob.link.cut();
   await bob.page.reload();
   await bob.sees('No longer available');
@@ -427,16 +427,16 @@ story('files: a picture that opens once does so once, and its sender does not le
   assert.deepEqual(await widths(ann.log), []);
 });
 
-story(
+browserTest(
   'files: a photo becomes the picture of a profile, which is not loaded for somebody who has not accepted a request',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.person('Bob')];
-    await ann.says(await world.direct(ann, bob), 'hello');
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
+    await ann.says(await fixture.direct(ann, bob), 'hello');
     await ann.page.evaluate(() => {
       location.hash = '#/settings/profile';
     });
     await button(ann.page, /picture/).click();
-    await chooses(ann, await picture('dawn'), () => button(sheet(ann), 'Upload a photo').click());
+    await chooses(ann, await sampleImage('dawn'), () => button(sheet(ann), 'Upload a photo').click());
     await sheet(ann).getByRole('slider').fill('2');
     await hasNoBarrier(ann);
     await button(sheet(ann), 'Save').click();
@@ -444,8 +444,8 @@ story(
     await bob.opens('Ann');
     await until([320], () => widths(bob.row('Ann')));
 
-    const eve = await world.reader('Eve');
-    const media = await upload(eve, await picture('dusk', 300, 200));
+    const eve = await fixture.apiUser('Eve');
+    const media = await upload(eve, await sampleImage('dusk', 300, 200));
     await eve.call('Profiles.Change', { request_id: 'photo', avatar: media.ref });
     const loaded = [];
     bob.context.on('request', (r) => {
@@ -467,18 +467,18 @@ story(
   },
 );
 
-story(
+browserTest(
   'files: the photo of a stranger is not loaded when they are blocked, or take their request back',
-  async (world) => {
+  async (fixture) => {
     const [bob, eve, zed, ann] = [
-      await world.person('Bob'),
-      await world.reader('Eve'),
-      await world.reader('Zed'),
-      await world.reader('Ann'),
+      await fixture.person('Bob'),
+      await fixture.apiUser('Eve'),
+      await fixture.apiUser('Zed'),
+      await fixture.apiUser('Ann'),
     ];
     const photos = new Map();
     for (const who of [eve, zed, ann]) {
-      const { ref } = await upload(who, await picture('dusk', 300, 200));
+      const { ref } = await upload(who, await sampleImage('dusk', 300, 200));
       await who.call('Profiles.Change', { request_id: 'photo', avatar: ref });
       photos.set(ref, who.name);
     }
@@ -526,11 +526,11 @@ story(
   },
 );
 
-story(
+browserTest(
   'files: the photo of somebody who asks to join is loaded when they are let in, and stays if they ask for more',
-  async (world) => {
-    const [bob, zed] = [await world.person('Bob'), await world.reader('Zed')];
-    const { ref } = await upload(zed, await picture('dusk', 300, 200));
+  async (fixture) => {
+    const [bob, zed] = [await fixture.person('Bob'), await fixture.apiUser('Zed')];
+    const { ref } = await upload(zed, await sampleImage('dusk', 300, 200));
     await zed.call('Profiles.Change', { request_id: 'photo', avatar: ref });
     let loaded = false;
     bob.context.on('request', (r) => {

@@ -4,14 +4,14 @@
 import { spawnSync } from 'node:child_process';
 import assert from 'node:assert/strict';
 import { chromium } from 'playwright-core';
-import { Link } from './proxy.mjs';
+import { NetworkProxy } from './proxy.mjs';
 import { Server } from './server.mjs';
 
-/** patience is how long a person waits for what should happen, in ms. Only a failing test waits that long. */
-const patience = 40_000;
+/** defaultTimeout is how long a person waits for what should happen, in ms. Only a failing test waits that long. */
+const defaultTimeout = 40_000;
 
 /** Each window of Chromium would load pages for its own address bar. The others are in Playwright's list, which this one replaces. */
-const unwanted = [
+const disabledFeatures = [
   'WebUIOmniboxPopup',
   'WebUIOmniboxAimPopup',
   'WebUIOmniboxFullPopup',
@@ -38,7 +38,7 @@ const which = (program) => spawnSync('which', [program], { encoding: 'utf8' }).s
 
 function launch(executablePath) {
   assert.ok(executablePath, 'chromium is not installed');
-  const args = ['--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${unwanted}`];
+  const args = ['--use-fake-device-for-media-stream', '--disable-gpu', `--disable-features=${disabledFeatures}`];
   return chromium.launch({ executablePath, args, chromiumSandbox: false }); // Containers often forbid the sandbox.
 }
 
@@ -46,7 +46,7 @@ function launch(executablePath) {
 const needsFullBrowser = ({ permissions } = {}) =>
   permissions?.length === 0 || permissions?.some((p) => p === 'notifications' || p === 'microphone');
 
-/** What all stories share: one browser and one server. Each story has people of its own. */
+/** What all tests share: one browser and one server. Each test has people of its own. */
 export const shared = {
   /** With preferShell, start uses Chromium's headless shell if it is installed: it needs about a fifth less CPU time. */
   async start({ preferShell = false } = {}) {
@@ -62,7 +62,7 @@ export const shared = {
   fullBrowser() {
     return (this.full ??= launch(which('chromium')));
   },
-  /** context opens a browser with nothing in it. Its worker waits for canWorkAlone, unless the settings speak of it. */
+  /** context opens a browser with nothing in it. Its worker waits for installWorker, unless the settings speak of it. */
   async context(settings) {
     const browser = needsFullBrowser(settings) ? await this.fullBrowser() : this.browser;
     const context = await browser.newContext({
@@ -70,7 +70,7 @@ export const shared = {
       locale: 'en',
       ...settings,
     });
-    context.setDefaultTimeout(patience);
+    context.setDefaultTimeout(defaultTimeout);
     if (!settings?.serviceWorkers) await context.addInitScript(holdWorker);
     return context;
   },
@@ -80,20 +80,20 @@ export const shared = {
   },
 };
 
-let worlds = 0;
+let fixtures = 0;
 let groups = 0;
 
-/** A World has the people of one story. */
-export class World {
-  number = ++worlds;
+/** Fixture has the people of one test. */
+export class Fixture {
+  number = ++fixtures;
   people = [];
 
   /** person signs somebody in, in a browser of their own. settings are those of Playwright's newContext. */
   async person(name, settings) {
-    return this.#browsing(await this.reader(name), settings);
+    return this.#browsing(await this.apiUser(name), settings);
   }
 
-  /** visitor is like person for ann, bob or cat of a town, which is the story's own server. */
+  /** visitor is like person for ann, bob or cat of a town, which is the test's own server. */
   visitor(name, settings) {
     const person = new Person(name, name.toLowerCase(), this.server);
     this.people.push(person);
@@ -101,27 +101,27 @@ export class World {
   }
 
   async #browsing(person, settings) {
-    person.link = await Link.open(person.server.port);
+    person.link = await NetworkProxy.open(person.server.port);
     person.context = await shared.context(settings);
     person.context.on('request', (r) => person.requests.add(new URL(r.url()).origin));
     person.context.on('console', (m) => {
       if (m.type() === 'error') person.errors.push(m.text());
     });
     person.context.on('weberror', (e) => person.errors.push(String(e.error().stack)));
-    await person.comes();
+    await person.opensApp();
     return person;
   }
 
-  /** reader is somebody without a browser: they act through the API alone. */
-  async reader(name) {
+  /** apiUser is somebody without a browser: they act through the API alone. */
+  async apiUser(name) {
     const person = new Person(name, `${name.toLowerCase()}-${this.number}`, this.server);
     this.people.push(person);
     await person.call('Profiles.Change', { request_id: 'name', first_name: name });
     return person;
   }
 
-  /** passerBy is a reader without a name. */
-  passerBy(i) {
+  /** unnamedUser is a reader without a name. */
+  unnamedUser(i) {
     return new Person('', `passer-${this.number}-${i}`);
   }
 
@@ -134,9 +134,9 @@ export class World {
     return conversation_id;
   }
 
-  /** chat is how many stories begin: Ann has her chat with Bob open. He has no browser. */
+  /** chat is how many tests begin: Ann has her chat with Bob open. He has no browser. */
   async chat() {
-    const [ann, bob] = [await this.person('Ann'), await this.reader('Bob')];
+    const [ann, bob] = [await this.person('Ann'), await this.apiUser('Bob')];
     const talk = await this.direct(ann, bob);
     await ann.opens('Bob');
     return { ann, bob, talk };
@@ -164,9 +164,9 @@ export class World {
     return conversation_id;
   }
 
-  /** pictured keeps what somebody sees in the folder PICTURES, if there is one: light, dark, and on a phone. */
-  async pictured({ page }, name) {
-    if (!process.env.PICTURES) return;
+  /** screenshot keeps what somebody sees in the folder SCREENSHOTS, if there is one: light, dark, and on a phone. */
+  async screenshot({ page }, name) {
+    if (!process.env.SCREENSHOTS) return;
     const size = page.viewportSize();
     for (const [view, colorScheme, viewport] of [
       ['phone', 'light', { width: 390, height: 780 }],
@@ -175,7 +175,7 @@ export class World {
     ]) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize(viewport);
-      await page.screenshot({ path: `${process.env.PICTURES}/${name}-${view}.png`, animations: 'disabled' });
+      await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}-${view}.png`, animations: 'disabled' });
     }
   }
 
@@ -210,7 +210,7 @@ export class World {
 class Person {
   requests = new Set(); // Origins of the addresses that their pages have asked.
   errors = [];
-  refusals = []; // The statuses of HTTP that the story has them meet. Browsers log each.
+  refusals = []; // The statuses of HTTP that the test has them meet. Browsers log each.
 
   constructor(name, id, server = shared.server) {
     Object.assign(this, { name, id, server, token: server.token(id, 'another') });
@@ -244,20 +244,20 @@ class Person {
     return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`;
   }
 
-  /** comes opens the client by the sign-in link. */
-  async comes() {
+  /** opensApp opens the client by the sign-in link. */
+  async opensApp() {
     this.page = await this.context.newPage();
     await this.page.goto(this.signInLink());
     await this.page.getByRole('navigation', { name: 'Kith' }).waitFor();
   }
 
-  /** leaves closes the page, without a word to the server. */
-  async leaves() {
+  /** closesPage closes the page, without a word to the server. */
+  async closesPage() {
     await this.page.close();
   }
 
-  /** keeps is all that their browser has stored, as text. */
-  keeps() {
+  /** storedData is all that their browser has stored, as text. */
+  storedData() {
     return this.page.evaluate(stored);
   }
 
@@ -325,8 +325,8 @@ class Person {
     await this.field.pressSequentially(text);
   }
 
-  /** canWorkAlone lets the worker fetch all files, and waits until the page needs no network to open again. */
-  async canWorkAlone() {
+  /** installWorker lets the worker fetch all files, and waits until the page needs no network to open again. */
+  async installWorker() {
     await this.page.evaluate(async () => {
       dispatchEvent(new Event('install-worker'));
       const { serviceWorker } = navigator;
@@ -337,7 +337,7 @@ class Person {
 
   /** goesOffline cuts the network, and waits until the page knows it. */
   async goesOffline() {
-    await this.canWorkAlone();
+    await this.installWorker();
     this.link.cut();
     await this.page.getByText('Offline.').waitFor();
   }
@@ -350,7 +350,7 @@ class Person {
 
 /** until waits until look returns what is wanted. */
 export async function until(want, look) {
-  const end = Date.now() + patience;
+  const end = Date.now() + defaultTimeout;
   for (;;) {
     const got = await look();
     try {
@@ -362,7 +362,7 @@ export async function until(want, look) {
   }
 }
 
-/** holdWorker runs in a page. The worker begins by fetching some hundred files, which would be a third of most stories. */
+/** holdWorker runs in a page. The worker begins by fetching some hundred files, which would be a third of most tests. */
 function holdWorker() {
   const { serviceWorker } = navigator;
   if (!serviceWorker || serviceWorker.controller) return;

@@ -1,22 +1,22 @@
 // Groups: who is in them, and who is not any more.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const numbered = /\b[a-z]-\d+(?!\d)/g;
 
-story('who is removed from a group that is open is told so, and sees nothing later', async (world) => {
-  const ann = await world.reader('Ann');
-  const bob = await world.person('Bob');
-  const group = await world.group('Sunday paddle', ann, bob);
+browserTest('who is removed from a group that is open is told so, and sees nothing later', async (fixture) => {
+  const ann = await fixture.apiUser('Ann');
+  const bob = await fixture.person('Bob');
+  const group = await fixture.group('Sunday paddle', ann, bob);
   await bob.opens('Sunday paddle');
   await ann.says(group, 'a-1');
   await bob.sees('a-1');
   await ann.call('Groups.Remove', { conversation_id: group, request_id: 'out', user_id: bob.id });
   await bob.page.getByRole('heading', { name: 'You were removed from Sunday paddle' }).waitFor();
   await ann.says(group, 'a-2');
-  const direct = await world.direct(ann, bob);
+  const direct = await fixture.direct(ann, bob);
   await ann.says(direct, 'sorry');
   await bob.opens('Ann');
   await bob.sees('sorry');
@@ -24,14 +24,14 @@ story('who is removed from a group that is open is told so, and sees nothing lat
   assert.ok(!(await bob.page.locator('body').innerText()).includes('a-2'));
 });
 
-story('a group passes 500 members and falls below 400: nobody misses anything', async (world) => {
-  const ann = await world.person('Ann'); // She has it open all the time,
-  const bob = await world.person('Bob'); // he another chat.
-  const group = await world.group('The town', ann, bob);
-  await world.direct(ann, bob);
+browserTest('a group passes 500 members and falls below 400: nobody misses anything', async (fixture) => {
+  const ann = await fixture.person('Ann'); // She has it open all the time,
+  const bob = await fixture.person('Bob'); // he another chat.
+  const group = await fixture.group('The town', ann, bob);
+  await fixture.direct(ann, bob);
   await ann.opens('The town');
   await bob.opens('Ann');
-  const crowd = await Promise.all(Array.from({ length: 500 }, (_, i) => world.passerBy(i)));
+  const crowd = await Promise.all(Array.from({ length: 500 }, (_, i) => fixture.unnamedUser(i)));
   const together = (method) => (who) =>
     Promise.all(who.map((p) => p.call(method, { conversation_id: group, request_id: method })));
 
@@ -63,14 +63,14 @@ story('a group passes 500 members and falls below 400: nobody misses anything', 
   await until(all, () => bob.reads(numbered));
 });
 
-story('after days away two tabs show what there is, with the right counts', async (world) => {
-  const ann = await world.person('Ann');
-  const friends = await Promise.all(Array.from({ length: 30 }, (_, i) => world.reader(`Friend${i + 1}.`)));
-  const talks = await Promise.all(friends.map((f) => world.direct(ann, f)));
-  const group = await world.group('Leaving', friends[0], ann);
+browserTest('after days away two tabs show what there is, with the right counts', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const friends = await Promise.all(Array.from({ length: 30 }, (_, i) => fixture.apiUser(`Friend${i + 1}.`)));
+  const talks = await Promise.all(friends.map((f) => fixture.direct(ann, f)));
+  const group = await fixture.group('Leaving', friends[0], ann);
   await ann.row('Leaving').waitFor();
   await friends[1].says(talks[1], 'to be deleted');
-  await ann.leaves();
+  await ann.closesPage();
 
   for (const [i, f] of friends.entries()) for (let n = 1; n <= i; n++) await f.says(talks[i], `f-${n}`);
   const { events } = await friends[1].call('Messages.History', { conversation_id: talks[1] });
@@ -80,12 +80,12 @@ story('after days away two tabs show what there is, with the right counts', asyn
     seq: events.find((e) => e.type === 'MessageSent').seq,
   });
   await friends[0].call('Groups.Remove', { conversation_id: group, request_id: 'out', user_id: ann.id });
-  const fresh = await world.group('Fresh', friends[0], ann);
+  const fresh = await fixture.group('Fresh', friends[0], ann);
   await friends[0].says(fresh, 'welcome');
 
-  await ann.comes();
+  await ann.opensApp();
   const other = ann.page;
-  await ann.comes();
+  await ann.opensApp();
   for (const page of [other, ann.page]) {
     ann.page = page;
     await page.getByRole('navigation', { name: 'Kith' }).getByRole('link', { name: `Chats 30 unread` }).waitFor();
@@ -105,11 +105,11 @@ story('after days away two tabs show what there is, with the right counts', asyn
   await ann.page.getByRole('navigation', { name: 'Kith' }).getByRole('link', { name: `Chats 29 unread` }).waitFor();
 });
 
-story('a group is made with whom one knows, and one reads who is not in it yet', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const eve = await world.reader('Eve');
-  await world.direct(ann, bob);
+browserTest('a group is made with whom one knows, and one reads who is not in it yet', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const eve = await fixture.apiUser('Eve');
+  await fixture.direct(ann, bob);
   await ann.row('Bob').waitFor();
   await ann.chats.getByRole('button', { name: 'New chat, group or channel' }).click();
   const sheet = ann.page.getByRole('dialog');
@@ -132,24 +132,24 @@ story('a group is made with whom one knows, and one reads who is not in it yet',
   await bob.page.getByText('2 members, 2 online').waitFor();
 });
 
-story('what could not be sent to a group after a removal can still be read and discarded', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.person('Bob')];
-  const group = await world.group('Choir', ann, bob);
+browserTest('what could not be sent to a group after a removal can still be read and discarded', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.person('Bob')];
+  const group = await fixture.group('Choir', ann, bob);
   await bob.opens('Choir');
   await bob.goesOffline();
   await bob.writes('a long thought');
   await ann.call('Groups.Remove', { conversation_id: group, user_id: bob.id });
-  bob.link.mend();
+  bob.link.restore();
   const unsent = bob.page.getByRole('group', { name: 'Not sent', exact: true });
   await unsent.getByText('a long thought').waitFor();
   await unsent.getByRole('button', { name: 'Discard' }).click();
   await unsent.waitFor({ state: 'detached' });
 });
 
-story('the link of an open group says what it is, and lets people in who were not removed', async (world) => {
-  const ann = await world.reader('Ann');
-  const bob = await world.person('Bob');
-  const group = await world.group('Library', ann);
+browserTest('the link of an open group says what it is, and lets people in who were not removed', async (fixture) => {
+  const ann = await fixture.apiUser('Ann');
+  const bob = await fixture.person('Bob');
+  const group = await fixture.group('Library', ann);
   await ann.says(group, 'a-1');
   const open = () =>
     bob.page.evaluate((to) => {
@@ -167,10 +167,10 @@ story('the link of an open group says what it is, and lets people in who were no
   assert.equal(await bob.page.getByRole('button', { name: 'Join' }).count(), 0);
 });
 
-story('who may do what in a group is on the screen only for those who may', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const group = await world.group('Sunday paddle', ann, bob);
+browserTest('who may do what in a group is on the screen only for those who may', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const group = await fixture.group('Sunday paddle', ann, bob);
   for (const p of [ann, bob]) {
     await p.opens('Sunday paddle');
     await p.page.getByRole('link', { name: /Sunday paddle 2 members/ }).click();
@@ -186,9 +186,9 @@ story('who may do what in a group is on the screen only for those who may', asyn
   await until(3, () => bob.page.getByRole('button', { name: forAdmins }).count()); // Nothing is above the owner.
 });
 
-story('a search for a username finds nobody else', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const username = `sought_${world.number}`;
+browserTest('a search for a username finds nobody else', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const username = `sought_${fixture.number}`;
   await bob.call('Profiles.ClaimName', { username });
   await ann.page.getByRole('button', { name: 'New chat, group or channel' }).click();
   const sheet = ann.page.getByRole('dialog');
@@ -197,9 +197,9 @@ story('a search for a username finds nobody else', async (world) => {
   await until(1, () => sheet.getByRole('checkbox').count());
 });
 
-story('somebody who writes and leaves can be kept out', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const conversation_id = await world.group('Choir', ann, bob);
+browserTest('somebody who writes and leaves can be kept out', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('Choir', ann, bob);
   await bob.says(conversation_id, 'buy this');
   await bob.call('Groups.Leave', { conversation_id });
   await ann.opens('Choir');

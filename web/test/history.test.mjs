@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 /** The page holds at most this many messages. */
 const most = 240;
 
-story('scrolling up 5,000 messages while others write: the text in view does not move', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('scrolling up 5,000 messages while others write: the text in view does not move', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
   const first = await bob.says(talk, 'The first message');
   for (let i = 0; i < 5000; i += 500) {
     await Promise.all(
@@ -19,7 +19,7 @@ story('scrolling up 5,000 messages while others write: the text in view does not
     );
   }
   await bob.says(talk, 'Do you remember?', { reply: { seq: first } });
-  await ann.row('Do you remember?').waitFor(); // A flood has a story of its own.
+  await ann.row('Do you remember?').waitFor(); // A flood has a test of its own.
   await ann.opens('Bob'); // It opens where she stopped reading.
   await until(true, () => isInView(ann, 'The first message'));
   await goToNewest(ann);
@@ -50,10 +50,10 @@ story('scrolling up 5,000 messages while others write: the text in view does not
   await until(true, () => isInView(ann, 'and another one'));
 });
 
-story(
+browserTest(
   'who has just scrolled up stays there, also if a message comes before the browser tells of the scrolling',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     for (let i = 0; i < 40; i++) await bob.says(talk, `m-${i}`);
     await until(true, () => isInView(ann, 'm-39'));
     // A composer that shrinks moves the scroll position, too. That is not the person.
@@ -78,10 +78,10 @@ story(
   },
 );
 
-story('a flood of messages is drawn in batches, so the page does not freeze', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('a flood of messages is drawn in batches, so the page does not freeze', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'Here they come');
   await ann.opens('Bob');
   await ann.sees('Here they come');
@@ -93,16 +93,16 @@ story('a flood of messages is drawn in batches, so the page does not freeze', as
   ann.link.silence(); // The messages arrive in one burst, however slowly they were sent.
   await Promise.all(Array.from({ length: flood }, (_, n) => bob.says(talk, `m-${n}`)));
   await bob.says(talk, 'That was all');
-  ann.link.mend();
+  ann.link.restore();
   await until(true, () => isInView(ann, 'That was all'));
   const drawn = await ann.page.evaluate(() => window.drawn);
   assert.ok(drawn < flood / 2, `${flood} messages were drawn in ${drawn} steps`);
 });
 
-story('who reads old messages and writes sees what they wrote', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('who reads old messages and writes sees what they wrote', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
   for (let i = 0; i < 80; i++) await bob.says(talk, `m-${i}`);
   await ann.opens('Bob'); // It opens where she stopped reading: at the first message.
   await until(true, () => isInView(ann, 'm-1'));
@@ -114,14 +114,14 @@ for (const [count, where] of [
   [40, 'on the device'],
   [150, 'still on the server'],
 ]) {
-  story(`opening a chat reads only what is in view, with messages that are ${where}`, async (world) => {
-    const ann = await world.person('Ann');
-    const bob = await world.reader('Bob');
-    const talk = await world.direct(ann, bob);
+  browserTest(`opening a chat reads only what is in view, with messages that are ${where}`, async (fixture) => {
+    const ann = await fixture.person('Ann');
+    const bob = await fixture.apiUser('Bob');
+    const talk = await fixture.direct(ann, bob);
     await ann.row('Bob').waitFor();
-    if (count > 100) await ann.leaves();
+    if (count > 100) await ann.closesPage();
     for (let i = 1; i <= count; i++) await bob.says(talk, `m-${i}`);
-    if (count > 100) await ann.comes();
+    if (count > 100) await ann.opensApp();
     await ann.row(`m-${count}`).waitFor();
     await ann.opens('Bob');
     await until(true, () => isInView(ann, 'm-1'));
@@ -211,10 +211,10 @@ function refuse(text) {
 }
 
 for (const height of [800, 2000]) {
-  story(
+  browserTest(
     `who reads on after hundreds of new messages passes each of them, on a screen of ${height} px`,
-    async (world) => {
-      const { ann, bob, talk } = await world.chat();
+    async (fixture) => {
+      const { ann, bob, talk } = await fixture.chat();
       await ann.page.setViewportSize({ width: 1080, height });
       const read = Math.max(...(await saysMany(bob, talk, 100)));
       await until(read, async () => (await inView(ann))[1]);
@@ -231,11 +231,11 @@ for (const height of [800, 2000]) {
   );
 }
 
-story('a page that is opened on a chat stops at what has come since it was closed', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a page that is opened on a chat stops at what has come since it was closed', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const seq = await bob.says(talk, 'Good night');
   await until(seq, async () => (await ann.dialog(talk)).state.read);
-  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
+  await until(true, async () => (await ann.storedData()).includes(`"read":${seq}`));
   const address = ann.page.url();
   await ann.page.goto('about:blank');
   await bob.says(talk, 'Good morning');
@@ -245,22 +245,22 @@ story('a page that is opened on a chat stops at what has come since it was close
   await until(true, () => isInView(ann, 'Good morning'));
 });
 
-story(
+browserTest(
   'a chat stops at what was missed without a network, a sync leaves it there, and a link leads past it',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     await until(await bob.says(talk, 'Good night'), async () => (await ann.dialog(talk)).state.read);
-    await ann.canWorkAlone();
+    await ann.installWorker();
     ann.link.cut();
     await bob.says(talk, 'Good morning');
     await saysMany(bob, talk, 80);
-    ann.link.mend();
+    ann.link.restore();
     await ann.log.getByText('81 new messages').waitFor();
     await until(true, () => isInView(ann, 'Good morning'));
     await saysMany(bob, talk, 100);
     const seq = await bob.says(talk, 'Look at this');
     await saysMany(bob, talk, 50);
-    await world.group('Lunch', ann);
+    await fixture.group('Lunch', ann);
     await ann.row('Lunch').waitFor();
     await pause(1500); // A read marker would have left by now.
     await until(true, () => isInView(ann, 'Good morning'));
@@ -271,10 +271,10 @@ story(
   },
 );
 
-story(
+browserTest(
   'links lead back and forth to messages that the device lacks, and only what was in sight is read',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     const goes = (to) =>
       ann.page.evaluate((to) => {
         location.hash = to;
@@ -294,9 +294,9 @@ story(
   },
 );
 
-story('a link past unread messages leaves them unread, and a button leads back to them', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('a link past unread messages leaves them unread, and a button leads back to them', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 78);
   const seq = await bob.says(talk, 'The end');
@@ -309,18 +309,18 @@ story('a link past unread messages leaves them unread, and a button leads back t
   await pause(1500); // A read marker would have left by now.
   assert.equal((await ann.dialog(talk)).state.unread, 80);
   await ann.page.getByRole('button', { name: 'To the newest message' }).waitFor();
-  await world.pictured(ann, 'past-unread');
+  await fixture.screenshot(ann, 'past-unread');
   await ann.page.getByRole('button', { name: '80 new messages' }).click();
   await until(true, () => isInView(ann, 'Good morning'));
   await until(true, async () => (await ann.dialog(talk)).state.unread < 80);
   assert.ok((await ann.dialog(talk)).state.unread > 60);
 });
 
-story(
+browserTest(
   'unread messages that cannot be fetched stay unread for who has scrolled, also if the network returns between two tries',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(ann, bob);
     await bob.says(talk, 'Good morning');
     await saysMany(bob, talk, 300);
     await bob.says(talk, 'The end');
@@ -331,7 +331,7 @@ story(
     await ann.sees('The end');
     await inView(ann, -0.3);
     await firstTry;
-    ann.link.mend();
+    ann.link.restore();
     await ann.page.evaluate(() => {
       for (const event of ['offline', 'online']) dispatchEvent(new Event(event));
     }); // It connects at once.
@@ -343,29 +343,29 @@ story(
   },
 );
 
-story('unread messages that cannot be fetched stay unread, and come with the network', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await ann.canWorkAlone();
+browserTest('unread messages that cannot be fetched stay unread, and come with the network', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
+  await ann.installWorker();
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 300);
   await bob.says(talk, 'The end');
   await ann.page.reload();
-  await world.group('Lunch', ann);
+  await fixture.group('Lunch', ann);
   await ann.row('Lunch').waitFor();
   ann.link.cut();
   await ann.opens('Bob');
   await ann.sees('The end');
   await pause(7000); // Its request has failed by then.
-  ann.link.mend();
+  ann.link.restore();
   await until(true, () => isInView(ann, 'Good morning'));
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
 
-story(
+browserTest(
   'what was read without a network stays read, also if the page is closed before the network returns',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     const unread = async () => (await ann.dialog(talk)).state.unread ?? 0;
     for (const closes of [false, true]) {
       await ann.page.evaluate(() => {
@@ -378,37 +378,37 @@ story(
       await ann.goesOffline();
       await ann.opens('Bob');
       await until(end, async () => (await inView(ann, 0.9))[1]);
-      await until(true, async () => (await ann.keeps()).includes(`"read":${end}`));
+      await until(true, async () => (await ann.storedData()).includes(`"read":${end}`));
       if (closes) await ann.page.reload();
-      ann.link.mend();
+      ann.link.restore();
       await until(0, unread);
       assert.equal((await inView(ann))[1], end);
     }
   },
 );
 
-story('what was read without a network in a second tab stays read when that is closed', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  await ann.canWorkAlone();
+browserTest('what was read without a network in a second tab stays read when that is closed', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
+  await ann.installWorker();
   const first = ann.page;
-  await ann.comes();
+  await ann.opensApp();
   const seq = await bob.says(talk, 'Good morning');
   for (const page of [first, ann.page]) await page.getByText('Good morning').waitFor();
   await ann.goesOffline();
   await ann.opens('Bob');
-  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
-  await ann.leaves();
-  ann.link.mend();
+  await until(true, async () => (await ann.storedData()).includes(`"read":${seq}`));
+  await ann.closesPage();
+  ann.link.restore();
   await until(seq, async () => (await ann.dialog(talk)).state.read);
 });
 
-story('the line of new messages goes when they were read on another device', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('the line of new messages goes when they were read on another device', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await saysMany(bob, talk, 40);
   await bob.says(talk, 'The end');
-  await until(true, async () => (await ann.keeps()).includes('"unread":41'));
+  await until(true, async () => (await ann.storedData()).includes('"unread":41'));
   await ann.page.goto('about:blank');
   await ann.says(talk, 'Answered on the phone');
   await ann.page.goto(`${ann.link.url}/#/c/${talk}`);
@@ -416,11 +416,11 @@ story('the line of new messages goes when they were read on another device', asy
   assert.deepEqual(await ann.reads(/\d+ new messages/g), []);
 });
 
-story(
+browserTest(
   'when another device has read a part, the line of new messages moves and the rest stays unread',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(ann, bob);
     await saysMany(bob, talk, 39);
     const seq = await bob.says(talk, 'Read on the phone');
     await saysMany(bob, talk, 19);
@@ -434,18 +434,18 @@ story(
   },
 );
 
-story(
+browserTest(
   'an old part of a chat loses what has expired without a network, and gives way when the chat is cleared',
-  async (world) => {
-    const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(ann, bob);
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
     const seq = await bob.says(talk, 'for a day');
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
     await bob.says(talk, 'for good');
     await saysMany(bob, talk, 400);
     await ann.says(talk, 'The end');
-    const other = await world.person('Ann'); // It has only the newest messages.
+    const other = await fixture.person('Ann'); // It has only the newest messages.
     await other.page.evaluate((to) => {
       location.hash = to;
     }, `#/c/${talk}/${seq}`);
@@ -455,7 +455,7 @@ story(
     await other.seesNoMore('for a day');
     await other.sees('for good');
     await other.page.clock.setSystemTime(Date.now());
-    other.link.mend();
+    other.link.restore();
     await other.page.getByText('Offline.').waitFor({ state: 'detached' });
     await bob.call('Directs.Clear', { conversation_id: talk });
     await other.seesNoMore('for good');
@@ -464,9 +464,9 @@ story(
   },
 );
 
-story('an old part in which all messages in sight have expired does not keep them without a network', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('an old part in which all messages in sight have expired does not keep them without a network', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'for good');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
   await saysMany(bob, talk, 250);
@@ -474,7 +474,7 @@ story('an old part in which all messages in sight have expired does not keep the
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await saysMany(bob, talk, 300);
   await ann.says(talk, 'The end');
-  const other = await world.person('Ann');
+  const other = await fixture.person('Ann');
   await other.page.evaluate((to) => {
     location.hash = to;
   }, `#/c/${talk}/${seq}`);
@@ -484,10 +484,10 @@ story('an old part in which all messages in sight have expired does not keep the
   await other.seesNoMore('for a day');
 });
 
-story(
+browserTest(
   'the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
     await saysMany(bob, talk, 30);
     const seq = await bob.says(talk, 'A mistake');
     await saysMany(bob, talk, 30);
@@ -508,22 +508,22 @@ story(
         return globalThis.cut();
       };
     });
-    ann.link.mend();
+    ann.link.restore();
     await until('cut', () => ann.link.state);
     await ann.page.getByText('Offline.').waitFor();
     await pause(6000); // Its request has failed by then.
     assert.equal(await placeOf(ann, seq - 1), before);
-    ann.link.mend();
+    ann.link.restore();
     await ann.seesNoMore('A mistake');
     assert.equal(await placeOf(ann, seq - 1), before);
   },
 );
 
-story(
+browserTest(
   'what comes while the window is behind others stays unread, also after another device has read the rest',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(ann, bob);
     await saysMany(bob, talk, 50);
     const seq = await bob.says(talk, 'Good night');
     await ann.row('Good night').click();
@@ -542,12 +542,12 @@ story(
   },
 );
 
-story('the arrow keys pass each message of a long turn', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('the arrow keys pass each message of a long turn', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await saysMany(bob, talk, 150);
   const end = await ann.says(talk, 'The end');
-  const { page, log } = await world.person('Ann');
+  const { page, log } = await fixture.person('Ann');
   await page.evaluate((to) => {
     location.hash = to;
   }, `#/c/${talk}`);
@@ -559,8 +559,8 @@ story('the arrow keys pass each message of a long turn', async (world) => {
   }
 });
 
-story('without a network, all unread messages that the device has can be scrolled to', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('without a network, all unread messages that the device has can be scrolled to', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await saysMany(bob, talk, 80);
   await ann.says(talk, 'Good night');
   await ann.page.evaluate(() => {
@@ -569,40 +569,40 @@ story('without a network, all unread messages that the device has can be scrolle
   await ann.log.waitFor({ state: 'detached' });
   await saysMany(bob, talk, 44);
   const end = await bob.says(talk, 'The end');
-  await until(true, async () => (await ann.keeps()).includes('The end'));
+  await until(true, async () => (await ann.storedData()).includes('The end'));
   await ann.goesOffline();
   await ann.page.reload();
   await ann.opens('Bob');
   await until(end, async () => (await inView(ann, 0.9))[1]);
 });
 
-story('when the unread messages on the screen expire, the later ones stay unread', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('when the unread messages on the screen expire, the later ones stay unread', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
   await saysMany(bob, talk, 130);
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await bob.says(talk, 'Good morning');
   await saysMany(bob, talk, 300);
-  const other = await world.person('Ann');
+  const other = await fixture.person('Ann');
   await other.opens('Bob');
   await until(true, async () => (await ann.dialog(talk)).state.read > 5);
   await other.goesOffline();
   await other.page.clock.setSystemTime(Date.now() + 86_400_000);
   await until(0, () => other.log.getByText('deletes itself').count());
   await other.page.clock.setSystemTime(Date.now());
-  other.link.mend();
+  other.link.restore();
   await other.page.getByText('Offline.').waitFor({ state: 'detached' });
   await pause(3000); // A read marker would have left by now.
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });
 
-story('a chat that is cleared leaves the screen of who has scrolled up in it', async (world) => {
-  const [ann, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
+browserTest('a chat that is cleared leaves the screen of who has scrolled up in it', async (fixture) => {
+  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
   await saysMany(bob, talk, 200);
   await ann.says(talk, 'The end');
-  const other = await world.person('Ann');
+  const other = await fixture.person('Ann');
   await other.opens('Bob');
   await until(true, async () => (await other.reads(/ok/g)).length > 50);
   await inView(other, -0.5);
@@ -610,10 +610,10 @@ story('a chat that is cleared leaves the screen of who has scrolled up in it', a
   await until([], () => other.reads(/ok|The end/g));
 });
 
-story('while a busy server refuses the sync, what was missed stays unread', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('while a busy server refuses the sync, what was missed stays unread', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const seq = await bob.says(talk, 'Good night');
-  await until(true, async () => (await ann.keeps()).includes(`"read":${seq}`));
+  await until(true, async () => (await ann.storedData()).includes(`"read":${seq}`));
   await until(seq, async () => (await ann.dialog(talk)).state.read);
   const address = ann.page.url();
   await ann.page.goto('about:blank');
@@ -628,14 +628,14 @@ story('while a busy server refuses the sync, what was missed stays unread', asyn
   assert.ok((await ann.dialog(talk)).state.unread > 120);
 });
 
-story(
+browserTest(
   'a chat whose messages a busy server has refused gets them later, and meanwhile loses what is deleted',
-  async (world) => {
-    const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-    const talk = await world.direct(reader, bob);
+  async (fixture) => {
+    const [reader, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(reader, bob);
     const seq = await bob.says(talk, 'A mistake');
     await saysMany(bob, talk, 100);
-    const ann = await world.person('Ann');
+    const ann = await fixture.person('Ann');
     await ann.row('Bob').waitFor();
     await ann.page.evaluate(refuse, 'Messages.History');
     await ann.opens('Bob');
@@ -645,21 +645,21 @@ story(
 
     await ann.page.evaluate(refuse, '"around"');
     await saysMany(bob, talk, 100);
-    await world.group('Lunch', ann); // Its sync leaves only the newest messages.
+    await fixture.group('Lunch', ann); // Its sync leaves only the newest messages.
     await ann.row('Lunch').waitFor();
     await bob.call('Messages.Revoke', { conversation_id: talk, seq });
     await ann.seesNoMore('A mistake');
   },
 );
 
-story('the text in view does not move when the message at its top grows, shrinks or goes', async (world) => {
-  const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-  const talk = await world.direct(reader, bob);
+browserTest('the text in view does not move when the message at its top grows, shrinks or goes', async (fixture) => {
+  const [reader, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(reader, bob);
   const earlier = await saysMany(bob, talk, 30);
   const tall = await bob.says(talk, `${'line\n'.repeat(100)}end`);
   await saysMany(bob, talk, 100);
   await reader.says(talk, 'The end');
-  const ann = await world.person('Ann');
+  const ann = await fixture.person('Ann');
   await ann.page.evaluate((to) => {
     location.hash = to;
   }, `#/c/${talk}/${tall}`);
@@ -707,11 +707,11 @@ story('the text in view does not move when the message at its top grows, shrinks
   assert.equal(await placeOf(ann, first + 5), then);
 });
 
-story(
+browserTest(
   'what comes behind a sheet stays unread, and who scrolls in a window without the focus stays where they are',
-  async (world) => {
-    const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-    const talk = await world.group('Club', bob, ann);
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.group('Club', bob, ann);
     const unread = async () => (await ann.dialog(talk)).state.unread;
     await bob.says(talk, 'Hello');
     await ann.opens('Club');
@@ -737,16 +737,16 @@ story(
   },
 );
 
-story(
+browserTest(
   'a link out of a sheet reads nothing on its way, the button down stops at what is unread, and a sheet that vanishes covers nothing',
-  async (world) => {
-    const [reader, bob] = [await world.reader('Ann'), await world.reader('Bob')];
-    const [club, talk] = [await world.group('Club', bob, reader), await world.direct(reader, bob)];
+  async (fixture) => {
+    const [reader, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+    const [club, talk] = [await fixture.group('Club', bob, reader), await fixture.direct(reader, bob)];
     for (const text of ['First pin', 'Second pin'])
       await bob.call('Pins.Pin', { conversation_id: club, seq: await bob.says(club, text) });
     await saysMany(bob, club, 200);
     await reader.says(club, 'Hello');
-    const ann = await world.person('Ann');
+    const ann = await fixture.person('Ann');
     const opensPins = async () => {
       await ann.page.locator('.pinned button').click();
       await ann.page.getByRole('dialog').waitFor();

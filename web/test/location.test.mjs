@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const home = { latitude: 48.861234, longitude: 2.336789, accuracy: 20 };
@@ -19,8 +19,8 @@ function counting() {
   };
 }
 
-async function walker(world, name, geolocation, settings) {
-  const p = await world.person(name, {
+async function walker(fixture, name, geolocation, settings) {
+  const p = await fixture.person(name, {
     geolocation,
     permissions: ['geolocation'],
     reducedMotion: 'reduce',
@@ -47,9 +47,9 @@ async function walker(world, name, geolocation, settings) {
   });
 }
 
-async function two(world) {
-  const [ann, bob] = [await walker(world, 'Ann', home), await walker(world, 'Bob', north(2000))];
-  const talk = await world.direct(ann, bob);
+async function two(fixture) {
+  const [ann, bob] = [await walker(fixture, 'Ann', home), await walker(fixture, 'Bob', north(2000))];
+  const talk = await fixture.direct(ann, bob);
   await ann.says(talk, 'hello');
   await Promise.all([ann.opens('Bob'), bob.opens('Ann')]);
   return { ann, bob, talk };
@@ -58,8 +58,8 @@ async function two(world) {
 /** A device sends a point every 10 s at most. */
 const slowly = { timeout: 30_000 };
 
-story('a location is sent as a message, and leads to a map only by a press', async (world) => {
-  const { ann, bob } = await two(world);
+browserTest('a location is sent as a message, and leads to a map only by a press', async (fixture) => {
+  const { ann, bob } = await two(fixture);
   await ann.locates('Send where I am now');
   await bob.sees('48.86123, 2.33679');
   assert.match(
@@ -74,11 +74,11 @@ story('a location is sent as a message, and leads to a map only by a press', asy
     await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).last().getAttribute('href'),
     /zoom=13/,
   );
-  await world.pictured(bob, 'live-rough');
+  await fixture.screenshot(bob, 'live-rough');
 });
 
-story('two share their live locations, are told when they are near, and nothing is left', async (world) => {
-  const { ann, bob, talk } = await two(world);
+browserTest('two share their live locations, are told when they are near, and nothing is left', async (fixture) => {
+  const { ann, bob, talk } = await two(fixture);
   await ann.locates('Share my live location');
   await ann.page.getByRole('dialog', { name: 'Share your live location?' }).waitFor();
   assert.equal(await ann.fixes(), 0, 'the browser was asked before the consent');
@@ -91,7 +91,7 @@ story('two share their live locations, are told when they are near, and nothing 
   const all = bob.page.getByRole('dialog', { name: 'Live location' });
   await all.getByText('Ann · 2 km').waitFor();
   await all.getByRole('combobox').selectOption('500 m');
-  for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(barriers), []);
+  for (const p of [ann, bob]) assert.deepEqual(await p.page.evaluate(accessibilityViolations), []);
   await ann.page.reload(); // It goes on.
   await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
   await ann.context.setGeolocation(north(1700));
@@ -120,22 +120,22 @@ story('two share their live locations, are told when they are near, and nothing 
     assert.doesNotMatch(JSON.stringify((await p.context.storageState({ indexedDB: true })).origins), /2\.3367/);
 });
 
-story('a live location that was stopped without a connection sends no more points', async (world) => {
-  const { ann, bob } = await two(world);
+browserTest('a live location that was stopped without a connection sends no more points', async (fixture) => {
+  const { ann, bob } = await two(fixture);
   await ann.shares();
   await ann.goesOffline();
   await ann.strip.getByRole('button', { name: 'Stop' }).click();
   await ann.strip.getByText('Stopping').waitFor();
   const asked = await ann.fixes();
-  ann.link.mend();
+  ann.link.restore();
   await bob.log.getByText('Ended').waitFor(slowly);
   assert.equal(await ann.fixes(), asked);
 });
 
-story(
+browserTest(
   'a live location from another device says if nobody sees it and if its point is old, and is stopped here without asking this browser',
-  async (world) => {
-    const { ann, bob, talk } = await two(world);
+  async (fixture) => {
+    const { ann, bob, talk } = await two(fixture);
     await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
     await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
     const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
@@ -143,7 +143,7 @@ story(
     await ann.strip.getByText('from another device').waitFor();
 
     await ann.strip.getByText('Nobody in that chat sees it').waitFor();
-    await world.pictured(ann, 'live-unseen');
+    await fixture.screenshot(ann, 'live-unseen');
     await ann.presses('Choose who sees it');
     await ann.page
       .getByRole('dialog', { name: 'Your live location' })
@@ -158,7 +158,7 @@ story(
     await bob.presses('Show everybody');
     await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
     await bob.page.locator('dialog .walker.past').waitFor();
-    await world.pictured(bob, 'live-stale');
+    await fixture.screenshot(bob, 'live-stale');
     await bob.page.clock.setSystemTime(Date.now());
     await bob.page.keyboard.press('Escape');
 
@@ -169,12 +169,12 @@ story(
   },
 );
 
-story('the consent and the strip fit a narrow screen in Russian', async (world) => {
+browserTest('the consent and the strip fit a narrow screen in Russian', async (fixture) => {
   const [ann, bob] = [
-    await walker(world, 'Ann', home, { locale: 'ru', viewport: { width: 360, height: 700 } }),
-    await world.reader('Bob'),
+    await walker(fixture, 'Ann', home, { locale: 'ru', viewport: { width: 360, height: 700 } }),
+    await fixture.apiUser('Bob'),
   ];
-  const talk = await world.group('Поход на Эльбрус всем отделом 2027', ann, bob);
+  const talk = await fixture.group('Поход на Эльбрус всем отделом 2027', ann, bob);
   await ann.page.evaluate((to) => {
     location.hash = to;
   }, `#/c/${talk}`);
@@ -182,15 +182,15 @@ story('the consent and the strip fit a narrow screen in Russian', async (world) 
   await ann.page.locator('[role=menu] .i-place').click();
   await ann.presses('Транслировать геопозицию');
   assert.ok((await ann.page.getByRole('button', { name: 'Отмена' }).boundingBox()).x >= 16, 'a button is cut off');
-  await world.pictured(ann, 'live-consent-ru');
+  await fixture.screenshot(ann, 'live-consent-ru');
   await ann.presses('Согласиться и начать');
   await ann.page.locator('.lives a').waitFor();
   assert.ok((await ann.page.locator('.lives').boundingBox()).height < 60, 'the strip has more than two lines');
-  await world.pictured(ann, 'live-strip-ru');
+  await fixture.screenshot(ann, 'live-strip-ru');
 });
 
-story('no live location begins with a fix that is rough, or with none', async (world) => {
-  const { ann, talk } = await two(world);
+browserTest('no live location begins with a fix that is rough, or with none', async (fixture) => {
+  const { ann, talk } = await two(fixture);
   await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
   await ann.context.setGeolocation({ ...home, accuracy: 5000 });
   await ann.locates('Share my live location');
@@ -201,8 +201,8 @@ story('no live location begins with a fix that is rough, or with none', async (w
   assert.deepEqual(await ann.call('Live.List', { conversation_id: talk }), {});
 });
 
-story('a live location whose first point the server has dropped does not stay empty for a minute', async (world) => {
-  const { ann, bob, talk } = await two(world);
+browserTest('a live location whose first point the server has dropped does not stay empty for a minute', async (fixture) => {
+  const { ann, bob, talk } = await two(fixture);
   await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
   await ann.locates('Close'); // The screen is loaded.
   await ann.call('Live.Move', { conversation_id: talk }).catch(() => {}); // It is refused, and uses up the pace.

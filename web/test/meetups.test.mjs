@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { latLngToCell } from 'h3-js';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
-const desk = { viewport: { width: 1440, height: 900 } };
+const desktop = { viewport: { width: 1440, height: 900 } };
 const hour = 3_600_000;
 
 const goes = (person, to) =>
@@ -26,14 +26,14 @@ async function chooses(person, menu, action) {
   await person.page.getByRole('menuitem', { name: action }).click();
 }
 
-const tribeOf = (world, owner, ...members) =>
-  world.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
+const tribeOf = (fixture, owner, ...members) =>
+  fixture.tribe({ name: `Swimmers of ${owner.id}`, visibility: 'PUBLIC' }, owner, ...members);
 
-/** looked fails if a screen has a barrier or is too wide, and keeps its pictures. */
-async function looked(world, person, name) {
+/** looked fails if a screen has a barrier or is too wide, and keeps its images. */
+async function looked(fixture, person, name) {
   await person.page.emulateMedia({ reducedMotion: 'reduce' }); // Colours are read when they have changed.
   if (!(await person.page.evaluate(() => 'axe' in globalThis))) await person.page.evaluate(await readFile(axe, 'utf8'));
-  assert.deepEqual(await person.page.evaluate(barriers), [], name);
+  assert.deepEqual(await person.page.evaluate(accessibilityViolations), [], name);
   assert.deepEqual(
     await person.page
       .locator('.scroll')
@@ -41,19 +41,19 @@ async function looked(world, person, name) {
     [],
     `${name} scrolls sideways`,
   );
-  await world.pictured(person, `events-${name}`);
+  await fixture.screenshot(person, `events-${name}`);
 }
 
-story(
+browserTest(
   'an event has two seats for three people: the third waits without the address, and moves up when one cancels',
-  async (world) => {
+  async (fixture) => {
     const [ann, bob, cat, dan] = await Promise.all([
-      world.person('Ann', { ...desk, timezoneId: 'Asia/Hong_Kong' }),
-      world.person('Bob', { ...desk, timezoneId: 'Asia/Hong_Kong' }),
-      world.person('Cat', { ...phone, timezoneId: 'Asia/Tokyo' }),
-      world.reader('Dan'),
+      fixture.person('Ann', { ...desktop, timezoneId: 'Asia/Hong_Kong' }),
+      fixture.person('Bob', { ...desktop, timezoneId: 'Asia/Hong_Kong' }),
+      fixture.person('Cat', { ...phone, timezoneId: 'Asia/Tokyo' }),
+      fixture.apiUser('Dan'),
     ]);
-    const conversation_id = await tribeOf(world, ann, bob, dan);
+    const conversation_id = await tribeOf(fixture, ann, bob, dan);
     const sent = [];
     ann.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
     await ann.page.reload();
@@ -68,7 +68,7 @@ story(
     await sheet(ann).getByLabel('Latitude, longitude').fill('22.38641, 114.27712');
     await sheet(ann).getByRole('spinbutton', { name: 'Seats' }).fill('2');
     await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-    await looked(world, ann, 'form');
+    await looked(fixture, ann, 'form');
     await button(sheet(ann), 'Announce').click();
     await card(ann, 'Dawn swim').getByText('07:30 – 09:30').waitFor();
     assert.deepEqual(
@@ -90,15 +90,15 @@ story(
     const hers = card(cat, 'Dawn swim');
     await hers.getByText('08:30 – 10:30').waitFor();
     await hers.getByText(/^07:30 – 09:30 in Hong Kong/).waitFor();
-    await looked(world, cat, 'stranger');
+    await looked(fixture, cat, 'stranger');
     await button(hers, 'Join the tribe to answer').click();
     await hers.getByRole('checkbox', { name: 'Don’t list me' }).check();
     await button(hers, 'Waitlist').click();
     await hers.getByText('Full · you are 1st on the waiting list').waitFor();
     await hers.getByText('You get the address with your seat').waitFor();
     assert.doesNotMatch(await cat.page.locator('body').textContent(), /Sha Ha/);
-    await looked(world, cat, 'waiting');
-    await looked(world, bob, 'beside');
+    await looked(fixture, cat, 'waiting');
+    await looked(fixture, bob, 'beside');
 
     await button(next, 'Can’t').click();
     await button(sheet(bob), 'Give it up').click();
@@ -111,7 +111,7 @@ story(
     assert.equal(await button(hers, 'Going').getAttribute('aria-pressed'), 'true');
     await button(hers, 'Show the area').click();
     await hers.getByText(/Within about 500 m of 22\.3\d\d, 114\.2\d\d/).waitFor();
-    await looked(world, cat, 'seated');
+    await looked(fixture, cat, 'seated');
     await button(next, /2 going/).click();
     await sheet(bob).getByText('Some people are counted and not listed.').waitFor();
     assert.doesNotMatch(await sheet(bob).innerText(), /Cat/);
@@ -124,15 +124,15 @@ story(
   },
 );
 
-story(
+browserTest(
   'one date of a series of events is called off, and at another somebody is checked in by their code',
-  async (world) => {
+  async (fixture) => {
     const [ann, bob, cat] = await Promise.all([
-      world.person('Ann', desk),
-      world.person('Bob', phone),
-      world.reader('Cat'),
+      fixture.person('Ann', desktop),
+      fixture.person('Bob', phone),
+      fixture.apiUser('Cat'),
     ]);
-    const conversation_id = await tribeOf(world, ann, bob, cat);
+    const conversation_id = await tribeOf(fixture, ann, bob, cat);
     await goes(ann, `#/t/${conversation_id}/events`);
     await button(ann.page, 'New event').click();
     await sheet(ann).getByLabel('Title').fill('Sauna');
@@ -172,15 +172,15 @@ story(
     await button(sheet(ann), 'Call off this date').click();
     await card(ann, 'Sauna').getByText('Called off').waitFor();
     await until(1, () => rows(bob).filter({ hasNotText: 'Called off' }).count());
-    await looked(world, bob, 'mine');
+    await looked(fixture, bob, 'mine');
     await goes(bob, '#/t/activity');
     await bob.page.getByRole('link', { name: /An event was called off.*Sauna/ }).waitFor();
-    await looked(world, bob, 'activity');
+    await looked(fixture, bob, 'activity');
     await goes(bob, `#/t/${conversation_id}/${seq}`); // As a push does.
     await his.getByText('date 2 of 3').waitFor();
     await his.getByText('Called off').waitFor();
     assert.equal(await button(his, 'Going').count(), 0);
-    await looked(world, bob, 'called-off');
+    await looked(fixture, bob, 'called-off');
     await his.getByRole('radio').first().check();
 
     await card(ann, 'Sauna').getByRole('radio', { checked: true }).press('ArrowLeft');
@@ -198,7 +198,7 @@ story(
     }
     await his.getByText('Checked in · + 1 guest').waitFor();
     await button(sheet(ann), 'Turn away Cat').click();
-    await looked(world, ann, 'guests');
+    await looked(fixture, ann, 'guests');
     await button(sheet(ann), 'Turn away').click();
     await gone(button(sheet(ann), 'Check in Cat'));
     await until(
@@ -207,18 +207,18 @@ story(
     );
     await button(sheet(ann), 'Turned away').click();
     await button(sheet(ann), 'Let back Cat').waitFor();
-    await looked(world, ann, 'turned-away');
+    await looked(fixture, ann, 'turned-away');
     await button(sheet(ann), 'Let back Cat').click();
     await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
     await cat.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
   },
 );
 
-story(
+browserTest(
   'an event in the hour that clocks skip is refused in the language of the page, and nothing typed is lost',
-  async (world) => {
-    const ann = await world.person('Ann', { ...phone, locale: 'ru', timezoneId: 'Europe/Berlin' });
-    const conversation_id = await tribeOf(world, ann);
+  async (fixture) => {
+    const ann = await fixture.person('Ann', { ...phone, locale: 'ru', timezoneId: 'Europe/Berlin' });
+    const conversation_id = await tribeOf(fixture, ann);
     const year = new Date().getUTCFullYear() + 1;
     const night = `${year}-03-${31 - new Date(Date.UTC(year, 2, 31)).getUTCDay()}`; // The last Sunday of March.
     await goes(ann, `#/t/${conversation_id}`);
@@ -227,7 +227,7 @@ story(
     await sheet(ann).getByLabel('Начало').fill(`${night}T02:30`);
     await button(sheet(ann), 'Объявить').click();
     await sheet(ann).getByRole('alert').getByText('В эту ночь нет времени 02:30').waitFor();
-    await looked(world, ann, 'refused');
+    await looked(fixture, ann, 'refused');
     await ann.page.keyboard.press('Escape');
     await button(ann.page, 'Новая встреча').click();
     await sheet(ann).getByLabel('Начало').fill(`${night}T03:30`);
@@ -246,11 +246,11 @@ story(
   },
 );
 
-story(
+browserTest(
   'an event is shared in a chat, saved as a file, and in a calendar whose address ends when its owner says so',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
-    const conversation_id = await tribeOf(world, bob, ann);
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    const conversation_id = await tribeOf(fixture, bob, ann);
     const { seq } = await bob.call('Meetups.Create', {
       request_id: 'picnic',
       conversation_id,
@@ -261,7 +261,7 @@ story(
     });
     await bob.call('Messages.Send', { conversation_id: talk, content: { shared_post: { conversation_id, seq } } });
     await ann.log.getByRole('link', { name: /^Picnic.*\d\d:\d\d – / }).waitFor();
-    await looked(world, ann, 'shared');
+    await looked(fixture, ann, 'shared');
     await ann.log.getByRole('link', { name: /^Picnic/ }).click();
     await button(card(ann, 'Picnic'), 'Going').click();
     await card(ann, 'Picnic').getByRole('group', { name: 'Your seat' }).waitFor();
@@ -283,7 +283,7 @@ story(
       first.replace('http:', 'webcal:'),
     );
     assert.equal(await read(first), 'Picnic');
-    await looked(world, ann, 'calendar');
+    await looked(fixture, ann, 'calendar');
     await button(sheet(ann), 'New address').click();
     await sheet(ann).getByText('This is the new address').waitFor();
     const second = await address();
@@ -294,9 +294,9 @@ story(
   },
 );
 
-story('an event that is on its way is not offered to be announced again', async (world) => {
-  const ann = await world.person('Ann', desk);
-  const conversation_id = await tribeOf(world, ann);
+browserTest('an event that is on its way is not offered to be announced again', async (fixture) => {
+  const ann = await fixture.person('Ann', desktop);
+  const conversation_id = await tribeOf(fixture, ann);
   await goes(ann, `#/t/${conversation_id}/events`);
   await button(ann.page, 'New event').click();
   await sheet(ann).getByLabel('Title').fill('Picnic');
@@ -306,5 +306,5 @@ story('an event that is on its way is not offered to be announced again', async 
   await ann.page.keyboard.press('Escape');
   await button(ann.page, 'New event').click();
   assert.equal(await sheet(ann).getByLabel('Title').inputValue(), '');
-  ann.link.mend();
+  ann.link.restore();
 });

@@ -1,13 +1,13 @@
 // What people do with messages besides writing and reading them.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-story('people vote, see how the vote stands, and that it is over', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.group('Lunch', ann, bob);
+browserTest('people vote, see how the vote stands, and that it is over', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.group('Lunch', ann, bob);
   await ann.opens('Lunch');
   await bob.opens('Lunch');
   await ann.page.getByRole('button', { name: 'Add' }).click();
@@ -24,10 +24,10 @@ story('people vote, see how the vote stands, and that it is over', async (world)
   await bob.log.getByText('Closed').waitFor();
 });
 
-story('who is mentioned learns it, and what was to be sent later can be sent now', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const group = await world.group('Lunch', ann, bob);
+browserTest('who is mentioned learns it, and what was to be sent later can be sent now', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const group = await fixture.group('Lunch', ann, bob);
   await bob.says(group, 'hungry');
   await ann.opens('Lunch');
   await ann.begins('Come, @bo');
@@ -41,10 +41,10 @@ story('who is mentioned learns it, and what was to be sent later can be sent now
   await bob.row('Lunch').getByTitle('You are mentioned').waitFor();
 });
 
-story('what could not be sent at its time is kept, and says so', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const conversation_id = await world.group('Lunch', ann, bob);
+browserTest('what could not be sent at its time is kept, and says so', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const conversation_id = await fixture.group('Lunch', ann, bob);
   const senders = (send) => ann.call('Groups.Change', { conversation_id, permissions: { send } });
   const { id } = await bob.call('Timers.Schedule', {
     conversation_id,
@@ -61,10 +61,10 @@ story('what could not be sent at its time is kept, and says so', async (world) =
   await ann.row('Lunch').getByText('happy birthday').waitFor();
 });
 
-story('a limit is said, and holds back no message', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('a limit is said, and holds back no message', async (fixture) => {
+  const ann = await fixture.person('Ann');
   for (let i = 0; i < 6; i++) {
-    await world.group(`Club ${i}`, ann);
+    await fixture.group(`Club ${i}`, ann);
     await ann.row(`Club ${i}`).click({ button: 'right' });
     await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).click();
   }
@@ -77,10 +77,10 @@ story('a limit is said, and holds back no message', async (world) => {
   await until(true, async () => JSON.stringify(await ann.call('Dialogs.List')).includes('Still here'));
 });
 
-story('a reaction does not vanish for a moment when the server acknowledges it', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('a reaction does not vanish for a moment when the server acknowledges it', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'Tea?');
   await ann.opens('Bob');
   await ann.sees('Tea?');
@@ -101,16 +101,16 @@ story('a reaction does not vanish for a moment when the server acknowledges it',
   assert.equal(await ann.page.evaluate(() => window.vanished), false);
 });
 
-story('a chat that was marked as unread is read when it is opened', async (world) => {
-  const ann = await world.person('Ann');
-  await ann.call('Dialogs.MarkUnread', { conversation_id: await world.group('Choir', ann), unread: true });
+browserTest('a chat that was marked as unread is read when it is opened', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  await ann.call('Dialogs.MarkUnread', { conversation_id: await fixture.group('Choir', ann), unread: true });
   await ann.row('unread').click();
   await until(undefined, async () => (await ann.call('Dialogs.List')).dialogs[0].settings?.unread_mark);
 });
 
-story('after a start without a network, votes and reactions come when it is back', async (world) => {
-  const { ann, bob } = await world.chat();
-  const conversation_id = await world.group('Lunch', bob, ann);
+browserTest('after a start without a network, votes and reactions come when it is back', async (fixture) => {
+  const { ann, bob } = await fixture.chat();
+  const conversation_id = await fixture.group('Lunch', bob, ann);
   const { seq } = await bob.call('Polls.Create', { conversation_id, question: 'Where?', options: ['Noodles', 'Rice'] });
   await bob.call('Polls.Vote', { conversation_id, seq, options: [1] });
   await bob.call('Reactions.React', { conversation_id, seq, emoji: ['👍'] });
@@ -120,13 +120,13 @@ story('after a start without a network, votes and reactions come when it is back
   await ann.page.reload();
   await ann.sees('Where?');
   assert.deepEqual(await ann.reads(/No votes yet/), []);
-  ann.link.mend();
+  ann.link.restore();
   await ann.sees('1 vote');
   await ann.log.getByRole('button', { name: '👍, 1' }).waitFor();
 });
 
-story('a sheet with text in it outlasts a click beside it, but not the way back', async (world) => {
-  const { ann } = await world.chat();
+browserTest('a sheet with text in it outlasts a click beside it, but not the way back', async (fixture) => {
+  const { ann } = await fixture.chat();
   await ann.page.getByRole('button', { name: 'Add' }).click();
   await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
   const question = ann.page.getByRole('textbox', { name: 'Question' });
@@ -137,16 +137,16 @@ story('a sheet with text in it outlasts a click beside it, but not the way back'
   await question.waitFor({ state: 'detached' });
 });
 
-story('the focus stays in the chat when its message is deleted', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('the focus stays in the chat when its message is deleted', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, 'hello');
   await ann.chooses('Delete for me', 'hello');
   await until(true, () => ann.log.evaluate((log) => log === document.activeElement));
 });
 
-story('what is scheduled without a network is listed, and can be taken back', async (world) => {
-  const { ann } = await world.chat();
-  await ann.canWorkAlone();
+browserTest('what is scheduled without a network is listed, and can be taken back', async (fixture) => {
+  const { ann } = await fixture.chat();
+  await ann.installWorker();
   await ann.page.reload();
   await ann.begins('happy birthday');
   ann.link.cut();
@@ -156,13 +156,13 @@ story('what is scheduled without a network is listed, and can be taken back', as
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
   const item = ann.page.getByRole('dialog').getByRole('listitem').filter({ hasText: 'happy birthday' });
   await item.waitFor();
-  await world.pictured(ann, 'scheduled-offline');
+  await fixture.screenshot(ann, 'scheduled-offline');
   await item.getByRole('button').click();
   await item.waitFor({ state: 'detached' });
 });
 
-story('what is deleted without a network shows that this waits', async (world) => {
-  const { ann, talk } = await world.chat();
+browserTest('what is deleted without a network shows that this waits', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
   await ann.says(talk, 'oops');
   await ann.call('Timers.Schedule', {
     conversation_id: talk,
@@ -170,7 +170,7 @@ story('what is deleted without a network shows that this waits', async (world) =
     at: Date.now() + 3_600_000,
   });
   await ann.sees('oops');
-  await ann.canWorkAlone();
+  await ann.installWorker();
   await ann.page.reload();
   await ann.page.getByRole('button', { name: '1 scheduled' }).waitFor();
   await ann.goesOffline();
@@ -179,14 +179,14 @@ story('what is deleted without a network shows that this waits', async (world) =
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Do not send' }).click();
   await ann.page.getByRole('dialog').getByText('It will still be sent, unless').waitFor();
-  await world.pictured(ann, 'deleted-offline');
-  ann.link.mend();
+  await fixture.screenshot(ann, 'deleted-offline');
+  ann.link.restore();
   await until(0, () => ann.page.getByText(/Will be deleted|oops|I resign/).count());
 });
 
-story('a text whose time has passed before it could be scheduled becomes a draft', async (world) => {
-  const { ann, talk } = await world.chat();
-  await ann.canWorkAlone();
+browserTest('a text whose time has passed before it could be scheduled becomes a draft', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
+  await ann.installWorker();
   await ann.page.reload();
   await ann.begins('happy birthday');
   await ann.goesOffline();
@@ -197,13 +197,13 @@ story('a text whose time has passed before it could be scheduled becomes a draft
     location.hash = '#/';
   });
   await ann.log.waitFor({ state: 'detached' });
-  ann.link.mend();
+  ann.link.restore();
   await until('happy birthday', async () => (await ann.dialog(talk)).settings?.draft?.text);
 });
 
-story('a menu that cannot be loaded says so', async (world) => {
-  const [ann, bob] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Bob')];
-  await world.direct(ann, bob);
+browserTest('a menu that cannot be loaded says so', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { serviceWorkers: 'block' }), await fixture.apiUser('Bob')];
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await ann.begins('happy birthday');
   ann.link.cut();

@@ -1,19 +1,19 @@
 // People write to each other, with and without a network.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const numbered = /\b[ab]-\d+(?!\d)/g;
 const count = (n, what) => Array.from({ length: n }, (_, i) => what(i + 1));
 
-story('two people write at once, one is cut off: both read the same, once, in order', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('two people write at once, one is cut off: both read the same, once, in order', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const talk = await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
-  await bob.canWorkAlone();
+  await bob.installWorker();
 
   const writes = async (person, letter) => {
     for (const words of count(12, (i) => `${letter}-${i}`)) await person.writes(words);
@@ -22,13 +22,13 @@ story('two people write at once, one is cut off: both read the same, once, in or
   await bob.sees('a-3');
   bob.link.cut();
   await both;
-  bob.link.mend();
+  bob.link.restore();
   await bob.sees('a-12');
   bob.link.silence(); // What he writes may arrive, but he does not learn that.
   await ann.writes('a-13');
   await bob.writes('b-13');
   bob.link.cut();
-  bob.link.mend();
+  bob.link.restore();
   await bob.sees('a-13');
   await ann.sees('b-13');
 
@@ -44,30 +44,30 @@ story('two people write at once, one is cut off: both read the same, once, in or
   await until(said, () => bob.reads(numbered));
 });
 
-story('what was written without a network is sent once, also by a page that is opened later', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('what was written without a network is sent once, also by a page that is opened later', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
 
-  await ann.canWorkAlone();
+  await ann.installWorker();
   ann.link.cut();
   await ann.writes('a-1');
   await ann.sees('a-1');
-  await ann.leaves();
-  ann.link.mend();
-  await ann.comes();
+  await ann.closesPage();
+  ann.link.restore();
+  await ann.opensApp();
   await bob.sees('a-1');
 
   await ann.opens('Bob');
   ann.link.silence();
   await ann.writes('a-2'); // It arrives, but Ann's page does not learn that.
   await bob.sees('a-2');
-  await ann.leaves();
+  await ann.closesPage();
   ann.link.cut();
-  ann.link.mend();
-  await ann.comes();
+  ann.link.restore();
+  await ann.opensApp();
   await ann.opens('Bob');
   await ann.writes('a-3');
   await bob.sees('a-3');
@@ -75,23 +75,23 @@ story('what was written without a network is sent once, also by a page that is o
   assert.deepEqual(await ann.reads(numbered), ['a-1', 'a-2', 'a-3']);
 });
 
-story('without a network the page opens with what was read', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  await bob.says(await world.direct(ann, bob), 'read me later');
+browserTest('without a network the page opens with what was read', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  await bob.says(await fixture.direct(ann, bob), 'read me later');
   await ann.opens('Bob');
   await ann.sees('read me later');
-  await ann.canWorkAlone();
+  await ann.installWorker();
   ann.link.cut();
   await ann.page.reload();
   await ann.sees('read me later');
   await ann.page.getByRole('status').getByText('Offline.').waitFor();
 });
 
-story('edits, read marks, reactions, typing and deletions reach the other person as they happen', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('edits, read marks, reactions, typing and deletions reach the other person as they happen', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
 
@@ -111,10 +111,10 @@ story('edits, read marks, reactions, typing and deletions reach the other person
   await bob.sees('Deleted message');
 });
 
-story('a quote says what the message says now, and leads to it', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('a quote says what the message says now, and leads to it', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
   await ann.writes('at seven');
@@ -136,9 +136,9 @@ for (const [what, word, fail] of [
     (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } })),
   ],
 ]) {
-  story(`a ${what} is tried again`, async (world) => {
-    const { ann, bob, talk } = await world.chat();
-    await ann.leaves();
+  browserTest(`a ${what} is tried again`, async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    await ann.closesPage();
     await bob.says(talk, 'hello');
     let tries = 0;
     await ann.context.routeWebSocket(/websocket/, (socket) => {
@@ -147,44 +147,44 @@ for (const [what, word, fail] of [
         sent.includes(word) && !tries++ ? fail(socket, JSON.parse(sent)) : server.send(sent),
       );
     });
-    await ann.comes();
+    await ann.opensApp();
     await until(true, () => tries > 1);
     await ann.row('hello').waitFor();
   });
 }
 
-story('a sync may take longer than the five seconds of the SDK', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a sync may take longer than the five seconds of the SDK', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await ann.page.reload(); // The device keeps the chat from now on.
   await ann.field.waitFor();
-  await ann.leaves();
+  await ann.closesPage();
   await bob.says(talk, 'hello');
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     const server = socket.connectToServer();
     socket.onMessage((sent) => setTimeout(() => server.send(sent), sent.includes('Dialogs.Sync') ? 6000 : 0));
   });
-  await ann.comes();
+  await ann.opensApp();
   await ann.row('hello').waitFor();
 });
 
-story('what was read elsewhere while the network was gone is read here, too', async (world) => {
-  const { ann, bob } = await world.chat();
-  const choir = await world.group('Choir', bob, ann);
+browserTest('what was read elsewhere while the network was gone is read here, too', async (fixture) => {
+  const { ann, bob } = await fixture.chat();
+  const choir = await fixture.group('Choir', bob, ann);
   await ann.row('Choir').waitFor();
-  await ann.canWorkAlone();
+  await ann.installWorker();
   const seq = await bob.says(choir, 'hello');
   await ann.row('1 unread').waitFor();
   ann.link.cut();
   await ann.call('Receipts.MarkRead', { conversation_id: choir, seq });
-  ann.link.mend();
+  ann.link.restore();
   await ann.row('1 unread').waitFor({ state: 'detached' });
 });
 
-story('a message that overtakes a page of a sync stays', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a message that overtakes a page of a sync stays', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await ann.page.reload(); // The device keeps the chat from now on.
   await ann.field.waitFor();
-  await ann.leaves();
+  await ann.closesPage();
   await bob.says(talk, 'the early one');
   let release;
   await ann.context.routeWebSocket(/websocket/, (socket) =>
@@ -193,7 +193,7 @@ story('a message that overtakes a page of a sync stays', async (world) => {
       else socket.send(got);
     }),
   );
-  await ann.comes();
+  await ann.opensApp();
   await until(true, () => Boolean(release));
   await bob.says(talk, 'the late one');
   await ann.row('the late one').waitFor();

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
 
 /** about opens the page about a chat. */
@@ -12,10 +12,10 @@ async function about(person, chat) {
   await person.page.getByRole('switch', { name: 'Notifications' }).waitFor();
 }
 
-story('who is discreet in a chat shows nobody what they read, and sees it of nobody', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('who is discreet in a chat shows nobody what they read, and sees it of nobody', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'are you there?');
   await about(ann, 'Bob');
   await ann.page.getByRole('switch', { name: 'Discreet here' }).check();
@@ -29,10 +29,10 @@ story('who is discreet in a chat shows nobody what they read, and sees it of nob
   await until(undefined, async () => (await bob.call('Dialogs.List')).dialogs[0].state.peer_read);
 });
 
-story('nothing is forwarded or copied from a protected chat, and both people see that it is one', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const talk = await world.direct(ann, bob);
+browserTest('nothing is forwarded or copied from a protected chat, and both people see that it is one', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'a secret');
   await ann.opens('Bob');
   await ann.sees('a secret');
@@ -48,11 +48,11 @@ story('nothing is forwarded or copied from a protected chat, and both people see
   await ann.chooses('Forward', 'a secret');
 });
 
-story('a hidden chat is in no list and no search, and opens from the settings', async (world) => {
-  const ann = await world.person('Ann');
-  const [bob, eva] = [await world.reader('Bob'), await world.reader('Eva')];
-  const talk = await world.direct(ann, bob);
-  await eva.says(await world.direct(ann, eva), 'hi');
+browserTest('a hidden chat is in no list and no search, and opens from the settings', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const [bob, eva] = [await fixture.apiUser('Bob'), await fixture.apiUser('Eva')];
+  const talk = await fixture.direct(ann, bob);
+  await eva.says(await fixture.direct(ann, eva), 'hi');
   await about(ann, 'Bob');
   await ann.page.getByRole('switch', { name: 'Hide this chat' }).check();
   await ann.row('Bob').waitFor({ state: 'detached' });
@@ -66,8 +66,8 @@ story('a hidden chat is in no list and no search, and opens from the settings', 
   await ann.sees('a surprise');
 });
 
-story('a chat says that its messages delete themselves', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a chat says that its messages delete themselves', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const line = ann.page.getByText('New messages delete themselves after 7 days');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });
   await line.waitFor();
@@ -77,8 +77,8 @@ story('a chat says that its messages delete themselves', async (world) => {
   await ann.page.getByText('delete themselves').waitFor({ state: 'detached' });
 });
 
-story('a timer that was set behind a block is shown after the unblock', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a timer that was set behind a block is shown after the unblock', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     // The page is quicker than the unblock.
     const server = socket.connectToServer();
@@ -92,8 +92,8 @@ story('a timer that was set behind a block is shown after the unblock', async (w
   await ann.page.getByText('New messages delete themselves after 7 days').waitFor();
 });
 
-story('messages delete themselves on a device without a network, too', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('messages delete themselves on a device without a network, too', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, 'for good');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
   await bob.call('Pins.Pin', { conversation_id: talk, seq: await bob.says(talk, 'for a day') });
@@ -107,7 +107,7 @@ story('messages delete themselves on a device without a network, too', async (wo
   await ann.page.clock.setSystemTime(Date.now() + 86_400_000);
   await until(0, () => ann.page.getByText('for a day').count());
 
-  const isKept = async () => (await ann.keeps()).includes('for two days');
+  const isKept = async () => (await ann.storedData()).includes('for two days');
   await ann.page.reload();
   await ann.sees('an answer');
   assert.ok(await isKept());
@@ -117,8 +117,8 @@ story('messages delete themselves on a device without a network, too', async (wo
   await ann.sees('for good');
 });
 
-story('a pinned message that is gone is not shown above the chat either', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a pinned message that is gone is not shown above the chat either', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const line = ann.page.getByRole('link', { name: 'Pinned a secret' });
   for (const deletes of [
     () => bob.call('Directs.Clear', { conversation_id: talk }),
@@ -131,8 +131,8 @@ story('a pinned message that is gone is not shown above the chat either', async 
   }
 });
 
-story('the chat with somebody who is blocked can be hidden and deleted', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('the chat with somebody who is blocked can be hidden and deleted', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, 'hello');
   await ann.call('Privacy.Block', { user_id: bob.id });
   await ann.page.getByRole('button', { name: 'Unblock' }).waitFor();
@@ -145,17 +145,17 @@ story('the chat with somebody who is blocked can be hidden and deleted', async (
   await ann.row('Bob').waitFor({ state: 'detached' });
 });
 
-story('in high contrast a switch shows whether it is on', async (world) => {
-  const { ann } = await world.chat();
+browserTest('in high contrast a switch shows whether it is on', async (fixture) => {
+  const { ann } = await fixture.chat();
   await ann.page.emulateMedia({ forcedColors: 'active', reducedMotion: 'reduce' });
   await about(ann, 'Bob');
   const control = ann.page.getByRole('switch', { name: 'Notifications' });
   const on = await control.screenshot();
-  await control.dispatchEvent('click'); // Without the pointer and the focus, which change the picture, too.
+  await control.dispatchEvent('click'); // Without the pointer and the focus, which change the image, too.
   await until(false, async () => on.equals(await control.screenshot()));
 });
 
-story('a menu offers only what the server allows', async (world) => {
+browserTest('a menu offers only what the server allows', async (fixture) => {
   const offered = async (page, opener) => {
     await opener();
     await page.getByRole('menuitem').first().waitFor();
@@ -166,7 +166,7 @@ story('a menu offers only what the server allows', async (world) => {
   const about = (page, text) =>
     offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
 
-  const { ann, bob, talk } = await world.chat(); // Here either of them can revoke everything.
+  const { ann, bob, talk } = await fixture.chat(); // Here either of them can revoke everything.
   await bob.says(talk, 'his words');
   assert.deepEqual(await about(ann.page, 'his words'), ['Delete for everyone']);
 
@@ -202,8 +202,8 @@ story('a menu offers only what the server allows', async (world) => {
   }
 });
 
-story('what was written under a timer is not sent without it, unless its author says so', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('what was written under a timer is not sent without it, unless its author says so', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
   await ann.page.getByText('New messages delete themselves').waitFor();
   await ann.writes('This one goes');
@@ -211,19 +211,19 @@ story('what was written under a timer is not sent without it, unless its author 
   await ann.goesOffline();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await ann.writes('My PIN is 1234');
-  ann.link.mend();
+  ann.link.restore();
   await ann.page.getByText('would stay longer').waitFor();
   await ann.page.getByText('New messages delete themselves').waitFor({ state: 'detached' });
-  await world.pictured(ann, 'timer-changed');
+  await fixture.screenshot(ann, 'timer-changed');
   await ann.chooses('Try again', 'My PIN is 1234');
   await until(2, async () => (await bob.dialog(talk)).state.unread);
 });
 
-story('a timer is remembered without a network, and one that ends while somebody writes is noticed', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a timer is remembered without a network, and one that ends while somebody writes is noticed', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const banner = ann.page.getByText('New messages delete themselves');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
-  await until(true, async () => (await ann.keeps()).includes('86400'));
+  await until(true, async () => (await ann.storedData()).includes('86400'));
   await ann.context.routeWebSocket(/websocket/, (socket) => {
     // The server never says it again.
     const server = socket.connectToServer();
@@ -236,28 +236,28 @@ story('a timer is remembered without a network, and one that ends while somebody
   await ann.field.fill('My PIN is 1234');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await banner.waitFor({ state: 'detached' });
-  await until(true, async () => (await ann.keeps()).includes('[0,86400]'));
+  await until(true, async () => (await ann.storedData()).includes('[0,86400]'));
   await ann.field.press('Enter');
   await ann.page.getByText('would stay longer').waitFor();
-  await world.pictured(ann, 'timer-ended');
+  await fixture.screenshot(ann, 'timer-ended');
   await ann.writes('Never mind');
   await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
 });
 
-story('a group says when somebody reads along whom one has blocked', async (world) => {
-  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+browserTest('a group says when somebody reads along whom one has blocked', async (fixture) => {
+  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
   await ann.call('Privacy.Block', { user_id: eve.id });
-  const conversation_id = await world.group('Book club', ann);
+  const conversation_id = await fixture.group('Book club', ann);
   await ann.opens('Book club');
   await eve.call('Groups.Join', { conversation_id });
   await ann.page.getByText('Blocked by you, but in this group: Eve').waitFor();
-  await world.pictured(ann, 'blocked-member');
+  await fixture.screenshot(ann, 'blocked-member');
   await eve.call('Groups.Leave', { conversation_id });
   await ann.page.getByText('Blocked by you').waitFor({ state: 'detached' });
 });
 
-story('the switch for read receipts follows another device', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('the switch for read receipts follows another device', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });
@@ -267,8 +267,8 @@ story('the switch for read receipts follows another device', async (world) => {
   }
 });
 
-story('when all messages on the screen are deleted, the older ones take their place', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('when all messages on the screen are deleted, the older ones take their place', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, 'the oldest');
   const seqs = [];
   for (let i = 0; i < 70; i++) seqs.push(await bob.says(talk, `filler ${i}`));
@@ -280,15 +280,15 @@ story('when all messages on the screen are deleted, the older ones take their pl
   await ann.sees('the oldest');
 });
 
-story('a chat opens whose unread messages are several pages, and less than two screens', async (world) => {
-  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
-  const conversation_id = await world.group('Club', ann, eve);
+browserTest('a chat opens whose unread messages are several pages, and less than two screens', async (fixture) => {
+  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
+  const conversation_id = await fixture.group('Club', ann, eve);
   await ann.row('Club').waitFor();
-  await ann.leaves();
+  await ann.closesPage();
   const entities = [{ type: 'link', length: 5, value: `https://example.org/${'a'.repeat(23_700)}` }];
   for (let i = 0; i < 10; i++)
     await eve.call('Messages.Send', { conversation_id, content: { text: { text: `hello ${i}`, entities } } });
-  await ann.comes();
+  await ann.opensApp();
   await ann.row('Club').getByText('hello 9').waitFor();
   await ann.opens('Club');
   await until(10, async () => (await ann.reads(/hello/g)).length);

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { latLngToCell } from 'h3-js';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-// All stories have one server, so each has a town of its own.
+// All tests have one server, so each has a town of its own.
 const at = (latitude, longitude) => ({ latitude, longitude, accuracy: 20 });
 const paris = { louvre: at(48.861234, 2.336789), beside: at(48.861456, 2.336123), bastille: at(48.853123, 2.369456) };
 const berlin = { home: at(52.520123, 13.404954), work: at(52.507456, 13.376123), park: at(52.514567, 13.350123) };
@@ -41,8 +41,8 @@ function passing() {
 }
 
 /** visitor has the screen open, and is hidden. Everything that their page sends is written down. */
-async function visitor(world, name, geolocation, settings) {
-  const p = await world.person(name, {
+async function visitor(fixture, name, geolocation, settings) {
+  const p = await fixture.person(name, {
     geolocation,
     permissions: ['geolocation'],
     reducedMotion: 'reduce',
@@ -91,13 +91,13 @@ const lists = (p, km, names) =>
     return (await p.within(km).allInnerTexts()).map((text) => text.split('\n').at(-1)).sort();
   });
 
-story(
+browserTest(
   'nearby: three people find each other by area, one withdraws the consent and is gone, and no position leaves a page',
-  async (world) => {
+  async (fixture) => {
     const all = [
-      await visitor(world, 'Ann', paris.louvre),
-      await visitor(world, 'Bob', paris.beside),
-      await visitor(world, 'Cat', paris.bastille),
+      await visitor(fixture, 'Ann', paris.louvre),
+      await visitor(fixture, 'Bob', paris.beside),
+      await visitor(fixture, 'Cat', paris.bastille),
     ];
     const [ann, bob, cat] = all;
     await ann.presses('Show me for 3 hours');
@@ -136,10 +136,10 @@ story(
   },
 );
 
-story(
+browserTest(
   'nearby: a move is told once, from any screen and after a reload, until the browser takes its permission back',
-  async (world) => {
-    const ann = await visitor(world, 'Ann', berlin.home);
+  async (fixture) => {
+    const ann = await visitor(fixture, 'Ann', berlin.home);
     await ann.showsUp();
     await ann.page.getByRole('link', { name: 'Chats' }).click();
     const lastFix = async () => JSON.parse(await ann.remembered());
@@ -168,14 +168,14 @@ story(
   },
 );
 
-story('nearby: at a private place one is hidden and cannot be shown, and only the browser knows it', async (world) => {
-  const [home, nextDoor, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
-  const ann = await visitor(world, 'Ann', home);
+browserTest('nearby: at a private place one is hidden and cannot be shown, and only the browser knows it', async (fixture) => {
+  const [home, neighbour, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
+  const ann = await visitor(fixture, 'Ann', home);
   const marks = async (count) => {
     await ann.presses('Private places');
     await ann.presses('Never show me here');
     await ann.finds('is private now');
-    assert.deepEqual(await ann.page.evaluate(barriers), []);
+    assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
     await ann.presses('Close');
     await ann.finds(`${count} in this browser`);
   };
@@ -203,7 +203,7 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   await ann.presses('Show me for 3 hours');
   await ann.finds('never on a map');
   await ann.page.getByRole('link', { name: 'Chats' }).click();
-  await ann.context.setGeolocation(nextDoor);
+  await ann.context.setGeolocation(neighbour);
   let passed = 0;
   await until(false, async () => {
     // Not at each look, or the clock of the page would run days ahead while it waits.
@@ -224,7 +224,7 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   assert.deepEqual(ann.asked('Nearby.Move'), []);
   assert.deepEqual(
     ann.sent.filter(
-      (s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(nextDoor)),
+      (s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(neighbour)),
     ),
     [],
   );
@@ -242,9 +242,9 @@ story('nearby: at a private place one is hidden and cannot be shown, and only th
   assert.equal(await ann.remembered(), undefined);
 });
 
-story('nearby: a move is told although an old answer about being shown came last', async (world) => {
+browserTest('nearby: a move is told although an old answer about being shown came last', async (fixture) => {
   const [home, work] = [at(60.169857, 24.938379), at(60.205123, 24.962456)]; // In Helsinki.
-  const ann = await visitor(world, 'Ann', home);
+  const ann = await visitor(fixture, 'Ann', home);
   let swapped = false;
   // The page asks after the reply to Show, and again after the event. The second answer overtakes the first.
   await ann.context.routeWebSocket(/websocket/, (socket) => {
@@ -282,10 +282,10 @@ story('nearby: a move is told although an old answer about being shown came last
   await until(cellOf(work), async () => JSON.parse(await ann.remembered()).said);
 });
 
-story(
+browserTest(
   'nearby: one chooses the time, takes over from another device, and is hidden when the connection is back',
-  async (world) => {
-    const ann = await visitor(world, 'Ann', madrid, { serviceWorkers: 'allow' });
+  async (fixture) => {
+    const ann = await visitor(fixture, 'Ann', madrid, { serviceWorkers: 'allow' });
     await stands(ann, madrid);
     await ann.finds('Another of your devices says where you are.');
     await ann.presses('Until');
@@ -304,14 +304,14 @@ story(
     await ann.goesOffline();
     await ann.presses('Hide');
     await ann.finds('Others can see you until the server is reached.');
-    ann.link.mend();
+    ann.link.restore();
     await ann.finds('You are hidden');
     assert.equal(await isShown(ann), false);
 
     await ann.goesOffline();
     await ann.presses('Show me for 3 hours');
     await ann.finds('Try again when you have a connection.');
-    ann.link.mend();
+    ann.link.restore();
     await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
     await ann.presses('Shorter or longer');
     await ann.page.getByRole('menuitem', { name: 'Show me for 1 hour' }).click();
@@ -329,10 +329,10 @@ story(
   },
 );
 
-story(
+browserTest(
   'nearby: a device whose clock is an hour behind knows how much time is left, and does not add to it',
-  async (world) => {
-    const ann = await visitor(world, 'Ann', at(59.3293, 18.0686));
+  async (fixture) => {
+    const ann = await visitor(fixture, 'Ann', at(59.3293, 18.0686));
     await stands(ann, at(59.3293, 18.0686));
     await ann.call('Nearby.Show', { minutes: 30 });
     await ann.passes(-60);
@@ -344,8 +344,8 @@ story(
   },
 );
 
-story('nearby: without permission, without a fix and after a refusal the page says why', async (world) => {
-  const ann = await visitor(world, 'Ann', rome);
+browserTest('nearby: without permission, without a fix and after a refusal the page says why', async (fixture) => {
+  const ann = await visitor(fixture, 'Ann', rome);
   await agrees(ann);
   await ann.context.clearPermissions();
   await ann.presses('Show me for 3 hours');
@@ -367,9 +367,9 @@ story('nearby: without permission, without a fix and after a refusal the page sa
   await until(undefined, ann.remembered);
 });
 
-story('nearby: a long list comes in pages, and the rule in the privacy settings empties it', async (world) => {
-  const ann = await visitor(world, 'Ann', vienna);
-  await Promise.all(Array.from({ length: 55 }, (_, i) => stands(world.passerBy(i), vienna)));
+browserTest('nearby: a long list comes in pages, and the rule in the privacy settings empties it', async (fixture) => {
+  const ann = await visitor(fixture, 'Ann', vienna);
+  await Promise.all(Array.from({ length: 55 }, (_, i) => stands(fixture.unnamedUser(i), vienna)));
   await ann.showsUp();
   await until(1, async () => {
     await ann.passes(0);
@@ -390,12 +390,12 @@ story('nearby: a long list comes in pages, and the rule in the privacy settings 
   await ann.finds('Nobody is shown nearby');
 });
 
-story('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (world) => {
+browserTest('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (fixture) => {
   const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
   const [ann, bob, cat] = [
-    await visitor(world, 'Ann', park),
-    await visitor(world, 'Bob', home),
-    await world.reader('Cat'),
+    await visitor(fixture, 'Ann', park),
+    await visitor(fixture, 'Bob', home),
+    await fixture.apiUser('Cat'),
   ];
   const { conversation_id: news } = await cat.call('Channels.Create', {
     request_id: 'news',
@@ -427,7 +427,7 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   const listed = bob.page.getByRole('list', { name: 'Places' }).getByRole('link');
   const lines = async () => (await listed.allInnerTexts()).map((text) => text.split('\n').slice(-2).join(': '));
   await until(['Chess in the park: 1 km · 1 member', 'Ferry news: 9 km · 1 subscriber'], lines);
-  assert.deepEqual(await bob.page.evaluate(barriers), []);
+  assert.deepEqual(await bob.page.evaluate(accessibilityViolations), []);
   await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
   await bob.presses('Join');
   await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
@@ -477,7 +477,7 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
   await until(['Rain Walkers', 'Wet walk'], () => listed.locator('b').allInnerTexts());
   await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
-  await world.pictured(bob, 'nearby-tribes');
+  await fixture.screenshot(bob, 'nearby-tribes');
   assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
   assert.deepEqual(
     bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))),
@@ -485,11 +485,11 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
   );
 });
 
-story('nearby: who shares interests comes first and the card says why, until matching is off', async (world) => {
+browserTest('nearby: who shares interests comes first and the card says why, until matching is off', async (fixture) => {
   const [square, suburb] = [at(50.0875, 14.4213), at(50.0755, 14.4578)]; // In Prague.
-  const ann = await visitor(world, 'Ann', square);
-  await stands(await world.reader('Bob'), square);
-  const cat = await stands(await world.reader('Cat'), suburb);
+  const ann = await visitor(fixture, 'Ann', square);
+  await stands(await fixture.apiUser('Bob'), square);
+  const cat = await stands(await fixture.apiUser('Cat'), suburb);
   await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
   await cat.call('Interests.Set', { tags: ['chess', 'knitting', 'night walks'] });
   await ann.context.addInitScript({ path: axe });
@@ -510,7 +510,7 @@ story('nearby: who shares interests comes first and the card says why, until mat
   await ann.presses('Remove chess');
   await ann.call('Interests.Set', { tags: ['chess', 'night walks', 'knitting'] }); // On another device.
   await ann.page.getByRole('button', { name: 'Remove knitting' }).waitFor();
-  assert.deepEqual(await ann.page.evaluate(barriers), []);
+  assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
   await ann.presses('Save');
   await ann.finds('You both like: night walks, knitting');
   await ann.presses('Your interests');
@@ -531,25 +531,25 @@ for (const [view, [town, settings]] of Object.entries({
     { colorScheme: 'dark', locale: 'ru', viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true },
   ],
 })) {
-  story(`nearby has no barrier, hidden or shown: ${view}`, async (world) => {
-    const ann = await visitor(world, 'Ann', town, settings);
-    await stands(await world.reader('Bob'), town);
+  browserTest(`nearby has no barrier, hidden or shown: ${view}`, async (fixture) => {
+    const ann = await visitor(fixture, 'Ann', town, settings);
+    await stands(await fixture.apiUser('Bob'), town);
     const { page } = ann;
     await ann.context.addInitScript({ path: axe });
     await page.reload();
     const show = page.getByRole('main').getByRole('button').first(); // By their place, for the words differ.
     await show.waitFor();
-    const hidden = await page.evaluate(barriers);
+    const hidden = await page.evaluate(accessibilityViolations);
     await show.click();
     await page.getByRole('dialog').waitFor();
-    const consent = await page.evaluate(barriers);
+    const consent = await page.evaluate(accessibilityViolations);
     await page.getByRole('dialog').getByRole('button').last().click();
     await until(1, async () => {
       await ann.passes(0);
       return page.getByRole('button', { name: 'Bob' }).count();
     });
     await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
-    assert.deepEqual({ hidden, consent, shown: await page.evaluate(barriers) }, { hidden: [], consent: [], shown: [] });
+    assert.deepEqual({ hidden, consent, shown: await page.evaluate(accessibilityViolations) }, { hidden: [], consent: [], shown: [] });
     assert.ok(
       (await page.getByRole('main').boundingBox()).width > 0.9 * page.viewportSize().width,
       'the screen does not fill the window',

@@ -1,8 +1,8 @@
 // People's pages, and those who follow them.
 
 import assert from 'node:assert/strict';
-import { film } from './samples.mjs';
-import { story } from './browser-test.mjs';
+import { sampleVideo } from './samples.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 /** goes leads somebody to another screen. */
@@ -28,13 +28,13 @@ async function publishes(person, text, readers, file) {
   await post(person, text).waitFor();
 }
 
-story('who is accepted as a follower reads a page, until they are removed', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
+browserTest('who is accepted as a follower reads a page, until they are removed', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
   await goes(ann, '#/settings/profile');
   await ann.page.getByRole('button', { name: 'Write something' }).click();
   await publishes(ann, 'good morning', 'Your followers');
-  await publishes(ann, 'hello, world', 'Everyone', await film());
+  await publishes(ann, 'hello, world', 'Everyone', await sampleVideo());
 
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('link', { name: 'Public posts' }).click();
@@ -53,7 +53,7 @@ story('who is accepted as a follower reads a page, until they are removed', asyn
   await bob.page.getByRole('button', { name: 'You follow them' }).click();
   await post(bob, 'good morning').getByText('visible to followers').waitFor();
   await bob.row('Ann').getByText('hello, world').waitFor();
-  await world.pictured(bob, 'tribes-page');
+  await fixture.screenshot(bob, 'tribes-page');
 
   await ann.page.keyboard.press('Escape');
   await ann.page.getByRole('button', { name: 'Followers' }).click();

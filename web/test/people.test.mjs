@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
-import { shared, until, World } from './fixture.mjs';
+import { browserTest } from './browser-test.mjs';
+import { shared, until, Fixture } from './fixture.mjs';
 
 /** audience returns for whom somebody's rule allows an act, as the server has it. */
 const audience = async (person, act) => (await person.call('Privacy.Get')).settings.find((s) => s.act === act).audience;
@@ -16,14 +16,14 @@ async function rules(person, rule, whom) {
   await sheet.getByRole('button', { name: 'Done' }).click();
 }
 
-story(
+browserTest(
   'rules are changed without a network, count as soon as there is one, and show how others see somebody',
-  async (world) => {
-    const ann = await world.person('Ann');
-    const bob = await world.reader('Bob');
-    await world.direct(ann, bob);
+  async (fixture) => {
+    const ann = await fixture.person('Ann');
+    const bob = await fixture.apiUser('Bob');
+    await fixture.direct(ann, bob);
     await ann.row('Bob').waitFor();
-    await ann.canWorkAlone();
+    await ann.installWorker();
     await ann.page.getByRole('link', { name: 'Settings' }).click();
     await ann.page.getByRole('link', { name: 'Privacy' }).click();
     const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
@@ -34,7 +34,7 @@ story(
     await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
     await ann.page.reload();
     await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
-    ann.link.mend();
+    ann.link.restore();
     await until('EVERYBODY', () => audience(ann, 'SEND_MESSAGE'));
     await seen.getByText('Message', { exact: true }).waitFor();
 
@@ -52,9 +52,9 @@ story(
   },
 );
 
-story('who is invited to a group by a stranger finds it among the requests, and decides', async (world) => {
-  const ann = await world.reader('Ann');
-  const bob = await world.person('Bob');
+browserTest('who is invited to a group by a stranger finds it among the requests, and decides', async (fixture) => {
+  const ann = await fixture.apiUser('Ann');
+  const bob = await fixture.person('Bob');
   const invite = async (name) => {
     const { conversation_id } = await ann.call('Groups.Create', { request_id: name, name });
     await ann.says(conversation_id, `hello from ${name}`);
@@ -75,10 +75,10 @@ story('who is invited to a group by a stranger finds it among the requests, and 
   await until(undefined, () => bob.call('Groups.Get', { conversation_id: choir }).catch(() => undefined));
 });
 
-story('friends get a star and tags, which sort them on every device', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('friends get a star and tags, which sort them on every device', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.call('Friends.SetRules', { request_id: 'r', rule: 'AT_ONCE' });
-  const [bob, zoe] = [await world.reader('Bob'), await world.reader('Zoe')];
+  const [bob, zoe] = [await fixture.apiUser('Bob'), await fixture.apiUser('Zoe')];
   for (const friend of [bob, zoe]) await friend.call('Friends.SendRequest', { request_id: 'a', user_id: ann.id });
   await ann.page.getByRole('link', { name: 'People' }).click();
   const listed = async () =>
@@ -99,7 +99,7 @@ story('friends get a star and tags, which sort them on every device', async (wor
   await until(['Bob'], listed);
 });
 
-story('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
+browserTest('a child who has given a wrong date is reported, frozen, and erased by the operator', async () => {
   const server = await Server.start(
     ...['ask_age=true', 'min_age=13', 'min_age_by_country=true', 'age_reports_to_freeze=1'].map(
       (s) => `tenants.demo.policy.${s}`,
@@ -137,7 +137,7 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
     await kid.getByRole('heading', { name: 'Your age is being checked' }).waitFor();
     await kid.getByText('help@harbour.example').waitFor();
 
-    const operator = await open(server.operate('console'));
+    const operator = await open(server.runCommand('console'));
     await operator.getByRole('link', { name: 'may be too young' }).click();
     await operator.getByRole('row', { name: 'kid Frozen' }).getByRole('link').click();
     await operator.getByText('This is my child, who is eleven').waitFor();
@@ -157,7 +157,7 @@ story('a child who has given a wrong date is reported, frozen, and erased by the
   }
 });
 
-story('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
+browserTest('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
   const server = await Server.start(
     ...['ask_age=true', 'min_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
   );
@@ -217,7 +217,7 @@ story('where the law wants it, people say how old they are, accept the terms, an
     await server.call(dad, 'Ages.Declare', { birth_date: '1980-01-01' });
     await server.call(dad, 'Terms.Accept', { version: 1 });
     const other = await kid.locator('dialog .code').innerText();
-    await World.prototype.pictured({ page: kid }, 'guardian');
+    await Fixture.prototype.screenshot({ page: kid }, 'guardian');
     await server.call(dad, 'Guardians.Accept', { code: other });
     await kid.getByRole('dialog').getByText('dad').waitFor();
     await kid.getByRole('button', { name: 'Close' }).last().click();
@@ -264,11 +264,11 @@ async function knows(person, other) {
   await person.page.getByRole('region', { name: 'People' }).getByRole('link', { name: other }).click();
 }
 
-story('the name that somebody gives a person is everywhere on their own screen, and on no other', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const group = await world.group('Sunday paddle', ann, bob);
-  await world.direct(ann, bob);
+browserTest('the name that somebody gives a person is everywhere on their own screen, and on no other', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const group = await fixture.group('Sunday paddle', ann, bob);
+  await fixture.direct(ann, bob);
   await bob.says(group, 'ready');
   await ann.row(/^Bob/).waitFor();
   await knows(ann, 'Bob');
@@ -285,10 +285,10 @@ story('the name that somebody gives a person is everywhere on their own screen, 
   assert.ok(!(await bob.page.locator('body').innerText()).includes('Robert'));
 });
 
-story('two people become friends: one asks a question, the other answers it', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('two people become friends: one asks a question, the other answers it', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'Privacy' }).click();
   await ann.page.getByRole('button', { name: 'Become your friend' }).click();
@@ -320,12 +320,12 @@ story('two people become friends: one asks a question, the other answers it', as
   for (const p of [ann, bob]) await p.page.getByRole('button', { name: 'Ask to be friends' }).waitFor();
 });
 
-story('a stranger writes: it arrives as a request, moves nothing, and an answer accepts it', async (world) => {
-  const ann = await world.person('Ann');
-  await world.direct(ann, await world.reader('Bob'));
+browserTest('a stranger writes: it arrives as a request, moves nothing, and an answer accepts it', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  await fixture.direct(ann, await fixture.apiUser('Bob'));
   await ann.row('Bob').waitFor();
   const before = await ann.row('Bob').boundingBox();
-  const eve = await world.person('Eve');
+  const eve = await fixture.person('Eve');
   const talk = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.row('Ann').waitFor();
   await eve.opens('Ann');
@@ -345,10 +345,10 @@ story('a stranger writes: it arrives as a request, moves nothing, and an answer 
   assert.ok(talk.conversation_id);
 });
 
-story('who is blocked reaches nobody, learns nothing, and is heard again afterwards', async (world) => {
-  const ann = await world.person('Ann');
-  const eve = await world.person('Eve');
-  const talk = await world.direct(ann, eve);
+browserTest('who is blocked reaches nobody, learns nothing, and is heard again afterwards', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const eve = await fixture.person('Eve');
+  const talk = await fixture.direct(ann, eve);
   await ann.opens('Eve');
   await eve.opens('Ann');
   await eve.writes('e-1');
@@ -370,10 +370,10 @@ story('who is blocked reaches nobody, learns nothing, and is heard again afterwa
   await until(['e-1', 'e-3'], () => ann.reads(/e-\d/g));
 });
 
-story('whoever blocks somebody can leave the groups to which they were added by them', async (world) => {
-  const ann = await world.person('Ann');
-  const eve = await world.reader('Eve');
-  await world.direct(ann, eve);
+browserTest('whoever blocks somebody can leave the groups to which they were added by them', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const eve = await fixture.apiUser('Eve');
+  await fixture.direct(ann, eve);
   for (const name of ['Trap 1', 'Trap 2'])
     await eve.call('Groups.Create', { request_id: name.at(-1), name, user_ids: [ann.id] });
   await until(2, () => ann.row('Trap').count());
@@ -387,10 +387,10 @@ story('whoever blocks somebody can leave the groups to which they were added by 
   await until({}, () => ann.call('Groups.AddedBy', { user_id: eve.id }));
 });
 
-story('one of two people deletes all messages: they are gone for both, and the chat goes on', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('one of two people deletes all messages: they are gone for both, and the chat goes on', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
   await ann.writes('c-1');
@@ -409,8 +409,8 @@ story('one of two people deletes all messages: they are gone for both, and the c
   for (const p of [ann, bob]) assert.deepEqual(await p.reads(/c-\d/g), ['c-3']);
 });
 
-story('what somebody agrees to is theirs to take back', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('what somebody agrees to is theirs to take back', async (fixture) => {
+  const ann = await fixture.person('Ann');
   const given = async () => (await ann.call('Consents.List')).consents.some((c) => c.purpose === 'contacts' && c.given);
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'About your data' }).click();
@@ -421,7 +421,7 @@ story('what somebody agrees to is theirs to take back', async (world) => {
   await until(false, given);
 });
 
-story('who has somebody’s number in their address book finds them, and can delete the book', async () => {
+browserTest('who has somebody’s number in their address book finds them, and can delete the book', async () => {
   const server = await Server.start('tenants.demo.policy.contact_appears_within=0s');
   const context = await shared.context({ viewport: { width: 390, height: 844 } });
   try {
@@ -457,9 +457,9 @@ story('who has somebody’s number in their address book finds them, and can del
   }
 });
 
-story('how somebody looks to a person counts an old group that they share', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const conversation_id = await world.group('School', ann, bob);
+browserTest('how somebody looks to a person counts an old group that they share', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.group('School', ann, bob);
   await ann.row('School').waitFor();
   await ann.call('Dialogs.SetArchived', { conversation_id, archived: true });
   await ann.chats.getByRole('button', { name: 'Archive' }).waitFor();
@@ -474,11 +474,11 @@ story('how somebody looks to a person counts an old group that they share', asyn
   await seen.getByText('Message', { exact: true }).waitFor();
 });
 
-story('whoever was added to a group is a stranger there until they write', async (world) => {
-  const [ann, bob, cat] = [await world.person('Ann'), await world.reader('Bob'), await world.reader('Cat')];
-  await world.direct(bob, cat);
-  await cat.says(await world.direct(cat, bob), 'hello');
-  const group = await world.group('Choir', bob, ann);
+browserTest('whoever was added to a group is a stranger there until they write', async (fixture) => {
+  const [ann, bob, cat] = [await fixture.person('Ann'), await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  await fixture.direct(bob, cat);
+  await cat.says(await fixture.direct(cat, bob), 'hello');
+  const group = await fixture.group('Choir', bob, ann);
   await bob.call('Groups.Invite', { conversation_id: group, user_ids: [cat.id] });
   await ann.row('Choir').waitFor();
   await ann.page.evaluate((id) => {
@@ -490,8 +490,8 @@ story('whoever was added to a group is a stranger there until they write', async
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).waitFor();
 });
 
-story('clicks that were meant for another site do not accept a request', async (world) => {
-  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+browserTest('clicks that were meant for another site do not accept a request', async (fixture) => {
+  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
   const { conversation_id } = await eve.call('Directs.Open', { user_id: ann.id });
   await eve.says(conversation_id, 'Let me in');
   await ann.page.goto('about:blank');
@@ -512,19 +512,19 @@ story('clicks that were meant for another site do not accept a request', async (
   await ann.hasSide(conversation_id, undefined);
 });
 
-story('a key that was meant for another site does not switch the account', async (world) => {
-  const [ann, eve] = [await world.person('Ann'), await world.reader('Eve')];
+browserTest('a key that was meant for another site does not switch the account', async (fixture) => {
+  const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];
   await ann.page.goto('about:blank');
   await ann.page.goto(`${ann.link.url}/#token=${eve.token}`);
   await ann.page.getByRole('dialog').waitFor();
   assert.equal(await ann.page.evaluate(() => document.activeElement.textContent), 'Cancel');
 });
 
-story(
+browserTest(
   'a button that a slow network brings late does not take a click that was meant for another site',
-  async (world) => {
-    const [ann, eve] = [await world.person('Ann', { serviceWorkers: 'block' }), await world.reader('Eve')];
-    await world.direct(ann, eve);
+  async (fixture) => {
+    const [ann, eve] = [await fixture.person('Ann', { serviceWorkers: 'block' }), await fixture.apiUser('Eve')];
+    await fixture.direct(ann, eve);
     await ann.call('Privacy.Block', { user_id: eve.id });
     await ann.page.goto('about:blank');
     await ann.page.route('**/assets/*.js', (route) => setTimeout(() => route.continue().catch(() => {}), 600));

@@ -1,7 +1,7 @@
 // What people say about themselves, and where they are signed in.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 /** sets fills in a field of the settings, which is saved when it is left. */
@@ -10,10 +10,10 @@ async function sets(person, field, text) {
   await person.page.keyboard.press('Tab');
 }
 
-story('a new name is there for others at once, and a refused one says why', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('a new name is there for others at once, and a refused one says why', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await ann.page.getByRole('region', { name: 'Bob' }).getByText('online').waitFor(); // From now on she hears of him.
   await bob.page.getByRole('link', { name: /your profile/ }).click();
@@ -24,9 +24,9 @@ story('a new name is there for others at once, and a refused one says why', asyn
   await ann.row('Bob Marley').waitFor();
 });
 
-story('a username belongs to who was first', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
+browserTest('a username belongs to who was first', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
   const name = `taken_${Date.now()}`;
   for (const p of [ann, bob]) await p.page.getByRole('link', { name: /your profile/ }).click();
   await ann.page.getByRole('textbox', { name: 'Username' }).fill(name);
@@ -36,10 +36,10 @@ story('a username belongs to who was first', async (world) => {
   await bob.page.getByText('Somebody else has it').waitFor();
 });
 
-story('who is signed out from another device signs in again, and is where they were', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('who is signed out from another device signs in again, and is where they were', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   const { pathname, hash } = new URL(ann.page.url());
   await ann.call('Devices.SignOut', { device_id: 'browser' });
@@ -53,8 +53,8 @@ story('who is signed out from another device signs in again, and is where they w
   assert.deepEqual([now.pathname, now.hash], [pathname, hash]);
 });
 
-story('the sign-in link of somebody else asks first', async (world) => {
-  const { ann, bob } = await world.chat();
+browserTest('the sign-in link of somebody else asks first', async (fixture) => {
+  const { ann, bob } = await fixture.chat();
   const link = `${ann.link.url}/#token=${bob.token}`;
   const answer = (name) =>
     ann.page.getByRole('dialog', { name: 'Sign in with this link?' }).getByRole('button', { name }).click();
@@ -69,33 +69,33 @@ story('the sign-in link of somebody else asks first', async (world) => {
   await is('Bob');
 });
 
-story('signing out without a network ends the other tabs, too', async (world) => {
-  const ann = await world.person('Ann', { serviceWorkers: 'block' });
+browserTest('signing out without a network ends the other tabs, too', async (fixture) => {
+  const ann = await fixture.person('Ann', { serviceWorkers: 'block' });
   const away = ann.page;
   await away.goto('about:blank');
-  await ann.comes();
+  await ann.opensApp();
   const other = ann.page;
-  await ann.comes();
+  await ann.opensApp();
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('button', { name: 'Sign out', exact: true }).click();
   ann.link.cut();
   await ann.page.locator('dialog').getByRole('button', { name: 'Sign out' }).click();
   await other.getByRole('navigation', { name: 'Kith' }).waitFor({ state: 'detached' });
-  ann.link.mend();
+  ann.link.restore();
   for (const page of [other, away]) {
     await page.goto(`${ann.link.url}/?again`);
     await page.locator('main.enter').waitFor();
   }
 });
 
-story('a forged sign-in link signs nobody out', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
+browserTest('a forged sign-in link signs nobody out', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
   ann.refusals.push(401);
   const forged = (link) => link.replace(/[\w-]+$/, 'AAAA');
   const stays = async () => {
     await ann.page.reload();
-    await bob.says(await world.direct(ann, bob), `hello ${ann.context.pages().length}`);
+    await bob.says(await fixture.direct(ann, bob), `hello ${ann.context.pages().length}`);
     await ann.page.getByText(`hello ${ann.context.pages().length}`).waitFor();
   };
   ann.page = await ann.context.newPage();
@@ -109,17 +109,17 @@ story('a forged sign-in link signs nobody out', async (world) => {
   await stays();
 });
 
-story('a broken address leads to the chats', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('a broken address leads to the chats', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.page.goto(`${ann.link.url}/#/people/%E0`);
   await ann.page.reload();
   await ann.chats.waitFor();
 });
 
-story('the keys do what their list says', async (world) => {
-  const ann = await world.person('Ann');
-  const others = [await world.reader('Bob'), await world.reader('Cat')];
-  for (const p of others) await p.says(await world.direct(ann, p), `I am ${p.name}`);
+browserTest('the keys do what their list says', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const others = [await fixture.apiUser('Bob'), await fixture.apiUser('Cat')];
+  for (const p of others) await p.says(await fixture.direct(ann, p), `I am ${p.name}`);
   const { keyboard } = ann.page;
   await ann.row('Cat').waitFor();
   await keyboard.press('Alt+ArrowDown');
@@ -141,10 +141,10 @@ story('the keys do what their list says', async (world) => {
   await ann.page.getByRole('heading', { name: 'Choose a chat' }).waitFor();
 });
 
-story('who deletes their account is gone for everybody at once, and from their own screen', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  const direct = await world.direct(ann, bob);
+browserTest('who deletes their account is gone for everybody at once, and from their own screen', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  const direct = await fixture.direct(ann, bob);
   await ann.says(direct, 'a word of mine');
   await bob.opens('Ann');
   await ann.page.getByRole('link', { name: 'Settings' }).click();
@@ -167,8 +167,8 @@ story('who deletes their account is gone for everybody at once, and from their o
   );
 });
 
-story('people download a copy of their data', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('people download a copy of their data', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });
@@ -178,8 +178,8 @@ story('people download a copy of their data', async (world) => {
   assert.match((await saved).suggestedFilename(), /^kith-.*\.zip$/);
 });
 
-story('who did not ask for a copy of their data stops it, and signs out who did', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('who did not ask for a copy of their data stops it, and signs out who did', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.call('Accounts.Export', { request_id: 'thief' });
   await ann.page.getByRole('dialog', { name: 'Was this you?' }).waitFor();
   await ann.page.reload(); // That is no answer.
@@ -195,21 +195,21 @@ story('who did not ask for a copy of their data stops it, and signs out who did'
   );
 });
 
-story('an address with a page of the settings that does not exist shows the profile', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('an address with a page of the settings that does not exist shows the profile', async (fixture) => {
+  const ann = await fixture.person('Ann');
   await ann.page.evaluate(() => {
     location.hash = '#/settings/__proto__';
   });
   await ann.page.getByText('First name').waitFor();
 });
 
-story('a browser whose token has ended keeps no chats, and gets them back with a new one', async (world) => {
-  const { ann, bob, talk } = await world.chat();
-  const keepsIt = async () => (await ann.keeps()).includes('between us');
+browserTest('a browser whose token has ended keeps no chats, and gets them back with a new one', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
+  const keepsIt = async () => (await ann.storedData()).includes('between us');
   await bob.says(talk, 'between us');
   await until(true, keepsIt);
   const first = ann.page;
-  await ann.comes();
+  await ann.opensApp();
   await ann.opens('Bob');
   for (const tab of [first, ann.page]) {
     await tab.evaluate(
@@ -226,7 +226,7 @@ story('a browser whose token has ended keeps no chats, and gets them back with a
   await until(true, keepsIt); // Although the first tab is still open.
 
   await first.close();
-  await ann.leaves();
+  await ann.closesPage();
   await ann.call('Devices.SignOut', { device_id: 'browser' }); // While no page is there to hear it.
   ann.page = await ann.context.newPage();
   await ann.page.goto(ann.link.url);

@@ -2,9 +2,9 @@
 
 import { connect, createServer } from 'node:net';
 
-export class Link {
+export class NetworkProxy {
   static async open(port) {
-    const link = new Link();
+    const link = new NetworkProxy();
     link.server = createServer((near) => link.join(near, port));
     await new Promise((resolve) => link.server.listen(0, '127.0.0.1', resolve));
     link.url = `http://127.0.0.1:${link.server.address().port}`;
@@ -63,8 +63,8 @@ export class Link {
     for (const { far } of this.pairs) far.pause();
   }
 
-  /** mend brings the network back. What was on its way while there was silence arrives now. */
-  mend() {
+  /** restore brings the network back. What was on its way while there was silence arrives now. */
+  restore() {
     this.state = 'up';
     for (const { far } of this.pairs) far.resume();
   }

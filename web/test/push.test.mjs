@@ -1,14 +1,14 @@
 // Notifications: from the server through a push service to the worker, and off the screen again.
 
 import assert from 'node:assert/strict';
-import { Pushes } from './fake-push.mjs';
-import { story } from './browser-test.mjs';
+import { FakePushService } from './fake-push.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-story(
+browserTest(
   'a notification appears with the tab closed, goes when the message is revoked or read, and leads to the message',
-  async (world) => {
-    const { ann, bob, talk, pushes } = await notified(world);
+  async (fixture) => {
+    const { ann, bob, talk, pushes } = await notified(fixture);
     await closesTab(ann);
     const seq = await bob.says(talk, 'Lunch at the harbour?');
     await until(['Bob: Lunch at the harbour?'], () => pushes.shown());
@@ -18,22 +18,22 @@ story(
     await bob.says(talk, 'Dinner?');
     await bob.says(talk, 'At eight');
     await until(['Bob: At eight'], () => pushes.shown()); // One for each chat.
-    await ann.comes();
+    await ann.opensApp();
     await ann.opens('Bob');
     await until([], () => pushes.shown());
 
     await closesTab(ann);
     const last = await bob.says(talk, 'Or at nine');
     await until(['Bob: Or at nine'], () => pushes.shown());
-    await ann.comes();
+    await ann.opensApp();
     await pushes.click();
     await until(`#/c/${talk}/${last}`, () => ann.page.evaluate(() => location.hash));
     await ann.sees('Or at nine');
   },
 );
 
-story('notifications show only what is allowed, outlast a new address, and end with signing out', async (world) => {
-  const { ann, bob, talk, pushes } = await notified(world);
+browserTest('notifications show only what is allowed, outlast a new address, and end with signing out', async (fixture) => {
+  const { ann, bob, talk, pushes } = await notified(fixture);
   await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
   await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
   const chosen = async () => {
@@ -42,16 +42,16 @@ story('notifications show only what is allowed, outlast a new address, and end w
   };
   await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
 
-  await ann.leaves();
+  await ann.closesPage();
   pushes.subscription = undefined; // Browsers end them when they like.
   await asBrowser(ann, 'Push.Unregister');
-  await ann.comes();
+  await ann.opensApp();
   await until('WEB_PUSH', async () => (await asBrowser(ann, 'Push.Get')).registered);
   await closesTab(ann);
   await bob.says(talk, 'A secret');
   await until(['Bob: New message'], () => pushes.shown());
 
-  await ann.comes();
+  await ann.opensApp();
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('button', { name: 'Sign out' }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
@@ -60,8 +60,8 @@ story('notifications show only what is allowed, outlast a new address, and end w
   await until([], () => pushes.shown());
 });
 
-story('a browser that blocks notifications, or has none, is told so', async (world) => {
-  const ann = await world.person('Ann', { permissions: [] }); // All others are denied.
+browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
+  const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.
   await toSettings(ann);
   await ann.page.getByText('Your browser blocks notifications').waitFor();
   assert.ok(await here(ann).isDisabled());
@@ -73,10 +73,10 @@ story('a browser that blocks notifications, or has none, is told so', async (wor
 });
 
 /** notified lets Ann turn notifications on. */
-async function notified(world) {
-  const [ann, bob] = [await world.person('Ann', { permissions: ['notifications'] }), await world.reader('Bob')];
-  const talk = await world.direct(ann, bob);
-  const pushes = (world.pushes = await Pushes.serve(ann));
+async function notified(fixture) {
+  const [ann, bob] = [await fixture.person('Ann', { permissions: ['notifications'] }), await fixture.apiUser('Bob')];
+  const talk = await fixture.direct(ann, bob);
+  const pushes = (fixture.pushes = await FakePushService.serve(ann));
   await ann.page.reload();
   await toSettings(ann);
   await here(ann).check();
@@ -94,6 +94,6 @@ const asBrowser = ({ server, id }, method) => server.call(server.token(id, 'brow
 
 /** closesTab waits until the server knows it. What comes before that counts as seen. */
 async function closesTab(person) {
-  await person.leaves();
+  await person.closesPage();
   await asBrowser(person, 'Push.SetForeground');
 }

@@ -1,12 +1,12 @@
 // What moderators see of a report.
 
 import assert from 'node:assert/strict';
-import { picture, sound, upload } from './samples.mjs';
-import { story } from './browser-test.mjs';
+import { sampleImage, sampleAudio, upload } from './samples.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-story('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (world) => {
-  const [ann, bob] = await Promise.all([world.person('Ann'), world.person('Bob')]);
+browserTest('a moderator plays, opens and reads what was reported and then deleted, and hands a case over', async (fixture) => {
+  const [ann, bob] = await Promise.all([fixture.person('Ann'), fixture.person('Bob')]);
   const { conversation_id } = await ann.call('Tribes.Create', {
     request_id: 'tribe',
     name: `Judges ${ann.id}`,
@@ -14,10 +14,10 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
   });
   await bob.call('Groups.Join', { conversation_id });
   const contents = [
-    { voice: { media: await upload(bob, sound(30)), duration_ms: 30_000 } },
+    { voice: { media: await upload(bob, sampleAudio(30)), duration_ms: 30_000 } },
     { file: { media: await upload(bob, { name: 'a.txt', buffer: Buffer.from('threats') }), name: 'a.txt' } },
     { text: { text: 'click here', entities: [{ type: 'link', length: 10, value: 'https://evil.example/hidden' }] } },
-    { image: { media: await upload(bob, await picture('cove', 600, 400)) } },
+    { image: { media: await upload(bob, await sampleImage('cove', 600, 400)) } },
   ];
   for (const content of contents) {
     const { seq } = await bob.call('Messages.Send', { conversation_id, content });
@@ -41,7 +41,7 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
     cases.getByRole('button', { name: /a\.txt/ }).click(),
   ]);
   assert.equal(saved.suggestedFilename(), 'a.txt');
-  await world.pictured(ann, 'reports-evidence');
+  await fixture.screenshot(ann, 'reports-evidence');
   await cases.getByRole('button', { name: 'Photo' }).click();
   await page.getByRole('dialog', { name: 'Photo' }).locator('img[src^="blob:"]').first().waitFor();
   await page.getByRole('button', { name: 'Close', exact: true }).click();
@@ -52,9 +52,9 @@ story('a moderator plays, opens and reads what was reported and then deleted, an
   await link.waitFor({ state: 'detached' });
 });
 
-story('a moderator gets to the newest report without deciding the older ones, and keeps the focus', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const conversation_id = await world.tribe({ name: `Crowded ${ann.id}`, visibility: 'PUBLIC' }, ann, bob);
+browserTest('a moderator gets to the newest report without deciding the older ones, and keeps the focus', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.tribe({ name: `Crowded ${ann.id}`, visibility: 'PUBLIC' }, ann, bob);
   for (let i = 1; i <= 22; i++)
     await ann.call('Reports.Send', {
       conversation_id,
@@ -66,7 +66,7 @@ story('a moderator gets to the newest report without deciding the older ones, an
   }, `#/t/${conversation_id}/reports`);
   const more = ann.page.getByRole('button', { name: 'Show more (2 reports)' });
   await more.focus();
-  await world.pictured(ann, 'reports-more');
+  await fixture.screenshot(ann, 'reports-more');
   await more.click();
   await ann.page.getByRole('article', { name: 'Report about Bob' }).getByText('offer 22').waitFor();
   const focusIsOn = (text) => ann.page.locator('article:focus').getByText(text, { exact: true }).waitFor();

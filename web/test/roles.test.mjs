@@ -1,8 +1,8 @@
 // Roles, restrictions, links, requests to join and the admin log.
 
 import assert from 'node:assert/strict';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const button = (where, name) => where.getByRole('button', { name, exact: true });
@@ -12,13 +12,13 @@ const details = (p, group) =>
     location.hash = `#/c/${id}/details`;
   }, group);
 
-async function looked(world, p, name) {
-  assert.deepEqual(await p.page.evaluate(barriers), []);
-  await world.pictured(p, name);
+async function looked(fixture, p, name) {
+  assert.deepEqual(await p.page.evaluate(accessibilityViolations), []);
+  await fixture.screenshot(p, name);
 }
 
-async function checked(world, name) {
-  const p = await world.person(name);
+async function checked(fixture, name) {
+  const p = await fixture.person(name);
   await p.context.addInitScript({ path: axe });
   await p.page.reload();
   return p;
@@ -29,9 +29,9 @@ async function about(p, who, action) {
   await p.page.getByRole('menuitem', { name: action }).click();
 }
 
-story('roles: a moderator is made, mutes somebody who reads why, and all of it is in the log', async (world) => {
-  const [ann, bob, cat] = [await checked(world, 'Ann'), await world.person('Bob'), await world.person('Cat')];
-  const group = await world.group('Choir', ann, bob, cat);
+browserTest('roles: a moderator is made, mutes somebody who reads why, and all of it is in the log', async (fixture) => {
+  const [ann, bob, cat] = [await checked(fixture, 'Ann'), await fixture.person('Bob'), await fixture.person('Cat')];
+  const group = await fixture.group('Choir', ann, bob, cat);
   await Promise.all([details(ann, group), details(bob, group), cat.opens('Choir')]);
 
   await button(ann.page, 'Roles').click();
@@ -47,17 +47,17 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
     await sheet(ann).getByRole('status').innerText(),
     /^A member with it gains: Restrict people\s+A member with it loses: Send files$/,
   );
-  await looked(world, ann, 'role');
+  await looked(fixture, ann, 'role');
   await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
   await button(sheet(ann), 'Save').click();
   await ann.page.getByRole('button', { name: /^Steward/ }).waitFor();
-  await looked(world, ann, 'roles');
+  await looked(fixture, ann, 'roles');
 
   await button(ann.page, 'Members').click();
   await about(ann, 'Bob', 'Roles and title');
   await sheet(ann).getByRole('textbox').fill('Tenor');
   await sheet(ann).getByRole('switch', { name: 'Steward' }).check();
-  await looked(world, ann, 'member');
+  await looked(fixture, ann, 'member');
   await button(sheet(ann), 'Save').click();
   await ann.page.getByRole('button', { name: /Bob.*Steward.*Tenor/ }).waitFor();
 
@@ -65,12 +65,12 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   assert.equal(await button(bob.page, 'What to do with Ann').count(), 0);
   await button(sheet(bob), 'Restrict').click();
   await cat.page.getByText(/^A moderator has restricted you: you cannot write here until /).waitFor();
-  await world.pictured(cat, 'muted');
-  await world.pictured(bob, 'members');
+  await fixture.screenshot(cat, 'muted');
+  await fixture.screenshot(bob, 'members');
 
   await about(ann, 'Cat', 'Restrict');
   await sheet(ann).getByRole('switch', { name: 'Mute completely' }).uncheck();
-  await looked(world, ann, 'restrict');
+  await looked(fixture, ann, 'restrict');
   await button(sheet(ann), 'Lift the restriction').click();
   await cat.writes('buy this');
   await until(true, async () =>
@@ -80,7 +80,7 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   await about(ann, 'Cat', 'Remove');
   await sheet(ann).getByRole('combobox').selectOption({ label: '1 day' });
   await sheet(ann).getByRole('switch').check();
-  await looked(world, ann, 'ban');
+  await looked(fixture, ann, 'ban');
   await button(sheet(ann), 'Remove').click();
   await until(false, async () =>
     JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
@@ -92,26 +92,26 @@ story('roles: a moderator is made, mutes somebody who reads why, and all of it i
   for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
     await ann.page.getByText(line).waitFor();
   await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
-  await looked(world, ann, 'log');
+  await looked(fixture, ann, 'log');
   await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
   await ann.page.getByText('Cat joined').waitFor();
   await until(0, () => ann.page.getByText('Ann removed Cat').count());
 });
 
-story('roles: an admin whom nobody has asked gives that up', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await checked(world, 'Bob')];
-  const group = await world.group('Choir', ann, bob);
+browserTest('roles: an admin whom nobody has asked gives that up', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await checked(fixture, 'Bob')];
+  const group = await fixture.group('Choir', ann, bob);
   await Promise.all([details(ann, group), details(bob, group)]);
   await about(ann, 'Bob', /admin/i);
   await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).click();
   await bob.page.getByRole('menuitem', { name: 'Give up my roles' }).click();
-  await looked(world, bob, 'resign');
+  await looked(fixture, bob, 'resign');
   await button(sheet(bob), 'Give up my roles').click();
   await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).waitFor({ state: 'detached' });
 });
 
-story('roles: a link that needs approval leads to a request, and ends when it is revoked', async (world) => {
-  const [ann, bob] = [await checked(world, 'Ann'), await checked(world, 'Bob')];
+browserTest('roles: a link that needs approval leads to a request, and ends when it is revoked', async (fixture) => {
+  const [ann, bob] = [await checked(fixture, 'Ann'), await checked(fixture, 'Bob')];
   const { conversation_id: group } = await ann.call('Groups.Create', {
     request_id: 'closed',
     name: 'Choir',
@@ -121,11 +121,11 @@ story('roles: a link that needs approval leads to a request, and ends when it is
   await button(ann.page, 'Links').click();
   await button(ann.page, 'New link').click();
   await sheet(ann).getByRole('textbox').fill('Poster');
-  await looked(world, ann, 'link');
+  await looked(fixture, ann, 'link');
   await sheet(ann).getByRole('switch').check();
   await button(sheet(ann), 'Create').click();
   const { hash } = new URL(await ann.page.getByText(/#\/c\/\d+\/join\//).innerText());
-  await looked(world, ann, 'links');
+  await looked(fixture, ann, 'links');
 
   const follow = () =>
     bob.page.evaluate((to) => {
@@ -133,13 +133,13 @@ story('roles: a link that needs approval leads to a request, and ends when it is
     }, hash);
   await follow();
   await bob.page.getByRole('textbox', { name: 'A few words' }).fill('I sing bass');
-  await looked(world, bob, 'asking');
+  await looked(fixture, bob, 'asking');
   await button(bob.page, 'Ask to join').click();
   await button(bob.page, 'Withdraw the request').waitFor();
 
   await ann.page.getByRole('button', { name: /^Requests ?1$/ }).click();
   await ann.page.getByText('I sing bass').waitFor();
-  await looked(world, ann, 'requests');
+  await looked(fixture, ann, 'requests');
   await button(ann.page, 'Let in Bob').click();
   await bob.field.waitFor();
 

@@ -1,18 +1,18 @@
 // A room: people come and go, and nothing that is said is kept.
 
 import assert from 'node:assert/strict';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 
-story('three people talk in a room, one is removed, and nothing is kept', async (world) => {
+browserTest('three people talk in a room, one is removed, and nothing is kept', async (fixture) => {
   const [ann, bob, cat] = [
-    await world.person('Ann', { reducedMotion: 'reduce' }),
-    await world.person('Bob'),
-    await world.person('Cat'),
+    await fixture.person('Ann', { reducedMotion: 'reduce' }),
+    await fixture.person('Bob'),
+    await fixture.person('Cat'),
   ];
   const presses = (p, name) => p.page.getByRole('button', { name, exact: true }).first().click();
   const shows = (p, text) => p.page.getByText(text).first().waitFor();
-  const accessible = async () => assert.deepEqual(await ann.page.evaluate(barriers), []);
+  const accessible = async () => assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
   const newRoom = async () => {
     await ann.chats.locator('header').getByRole('button').last().click();
     await presses(ann, 'Room');
@@ -36,7 +36,7 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await bob.page.goto('about:blank');
   await bob.page.goto(his.href); // From another site, which must not learn who he is.
   await shows(bob, 'This link leads into a room');
-  await world.pictured(bob, 'room-link');
+  await fixture.screenshot(bob, 'room-link');
   await shows(ann, '1 here now');
   await presses(bob, 'Come in');
   await cat.page.evaluate(
@@ -58,12 +58,12 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   }
   assert.deepEqual(await bob.reads(/before anybody came/), []);
   await accessible();
-  await world.pictured(bob, 'room');
+  await fixture.screenshot(bob, 'room');
 
   await presses(ann, 'Who is here');
   await presses(ann, 'More: Cat');
   await accessible();
-  await world.pictured(ann, 'room-who');
+  await fixture.screenshot(ann, 'room-who');
   await presses(ann, 'Mute for 10 minutes');
   await shows(cat, 'An admin has muted you until');
   await presses(ann, 'Close');
@@ -71,14 +71,14 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await ann.page.getByRole('menuitem', { name: 'Remove and ban' }).click();
   await shows(cat, 'an admin has removed you from this room');
   await shows(bob, '2 here now');
-  await world.pictured(cat, 'room-removed');
+  await fixture.screenshot(cat, 'room-removed');
 
   await presses(ann, 'Link and settings');
   await ann.page.getByRole('switch', { name: 'Mute everybody' }).click();
   await shows(bob, 'can speak now');
   await ann.page.getByRole('dialog').getByText('Removed', { exact: true }).waitFor();
   await accessible();
-  await world.pictured(ann, 'room-settings');
+  await fixture.screenshot(ann, 'room-settings');
   await presses(ann, 'Close');
 
   await presses(ann, 'Who is here');
@@ -88,18 +88,18 @@ story('three people talk in a room, one is removed, and nothing is kept', async 
   await presses(ann, 'Close');
   await shows(bob, 'The owner asks you to be an admin');
   await shows(bob, 'can speak now');
-  await world.pictured(bob, 'room-offer');
+  await fixture.screenshot(bob, 'room-offer');
   await presses(bob, 'Accept');
   await bob.writes('Order, please');
   await ann.log.getByRole('button', { name: 'Bob Admin' }).waitFor();
 
-  for (const p of [ann, bob]) assert.doesNotMatch(await p.keeps(), /in goal|Welcome, both/);
+  for (const p of [ann, bob]) assert.doesNotMatch(await p.storedData(), /in goal|Welcome, both/);
   assert.equal(await ann.row('Match night').count(), 0);
   await ann.page.getByRole('link', { name: 'Leave' }).click();
   await shows(bob, '1 here now');
   await newRoom();
   await ann.page.getByRole('link', { name: 'Match night' }).waitFor();
-  await world.pictured(ann, 'room-new');
+  await fixture.screenshot(ann, 'room-new');
   await ann.page.getByRole('link', { name: 'Match night' }).click();
   await shows(ann, 'Nothing has been said since you came');
   await presses(ann, 'Link and settings');

@@ -1,7 +1,7 @@
 // Runs the browser tests: all of them, or those of TIER=smoke or TIER=rest. See README.md.
 
 import { after, before, describe, it } from 'node:test';
-import { stories } from './browser-test.mjs';
+import { browserTests } from './browser-test.mjs';
 import { selectTier } from './tiers.mjs';
 import { shared } from './fixture.mjs';
 // The slowest files come first, so that no long test runs alone at the end.
@@ -39,7 +39,7 @@ import './nearby.test.mjs';
 
 /** Many tests wait for timers, so it takes five at once to keep two cores busy. */
 const concurrency = Number(process.env.CONCURRENCY || 5);
-const tests = selectTier(stories, process.env.TIER);
+const tests = selectTier(browserTests, process.env.TIER);
 
 describe('the web client', { concurrency }, () => {
   before(() => shared.start({ preferShell: true }));

@@ -1,4 +1,4 @@
-// Files for the stories, in the form that Playwright's file chooser takes. The browser makes them.
+// Files for the tests, in the form that Playwright's file chooser takes. The browser makes them.
 
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -12,8 +12,8 @@ async function made(make, ...values) {
   return Buffer.from(address.split('base64,')[1], 'base64');
 }
 
-/** picture is one of the drawings that come with Kith, as a photo. */
-export async function picture(art, width = 1600, height = 1000) {
+/** sampleImage is one of the drawings that come with Kith, as a photo. */
+export async function sampleImage(art, width = 1600, height = 1000) {
   const buffer = await made(
     async ([svg, width, height]) => {
       const image = Object.assign(new Image(), { src: `data:image/svg+xml;base64,${svg}` });
@@ -32,8 +32,8 @@ export async function picture(art, width = 1600, height = 1000) {
   return { name: `${art}.jpg`, mimeType: 'image/jpeg', buffer };
 }
 
-/** film plays for about a second. padding is so many bytes more, in an element that players pass over. */
-export async function film(padding = 0) {
+/** sampleVideo plays for about a second. padding is so many bytes more, in an element that players pass over. */
+export async function sampleVideo(padding = 0) {
   const recorded = await made(async () => {
     const canvas = Object.assign(document.createElement('canvas'), { width: 640, height: 360 });
     const pen = canvas.getContext('2d');
@@ -63,8 +63,8 @@ export async function film(padding = 0) {
   };
 }
 
-/** sound is silence in WAV: 8,000 samples of one byte a second. */
-export function sound(seconds) {
+/** sampleAudio is silence in WAV: 8,000 samples of one byte a second. */
+export function sampleAudio(seconds) {
   const buffer = Buffer.alloc(44 + seconds * 8000, 128);
   buffer.write('RIFF....WAVEfmt ');
   buffer.write('data', 36);
@@ -96,6 +96,6 @@ export async function upload(person, { name, buffer }) {
   return { ref: (await answer.json()).ref };
 }
 
-/** fetched is the server's answer to somebody who asks for a file of a message. */
-export const fetched = (person, ref, conversation, seq) =>
+/** fetchFile is the server's answer to somebody who asks for a file of a message. */
+export const fetchFile = (person, ref, conversation, seq) =>
   ask(person, `/v1/files/${ref}?conversation_id=${conversation}&seq=${seq}`);

@@ -1,21 +1,21 @@
-// Takes a picture of every screen: on a desk, a tablet and a phone, in both themes and two
-// languages. People look at them after they have changed the style sheet. `make pictures` runs it.
+// Takes an image of every screen: on a desktop, a tablet and a phone, in both themes and two
+// languages. People look at them after they have changed the style sheet. `make images` runs it.
 
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { latLngToCell } from 'h3-js';
 import { Cluster } from './cluster.mjs';
-import { film, picture, sound, upload } from './samples.mjs';
+import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
 import { Server } from './server.mjs';
-import { shared, until, World } from './fixture.mjs';
+import { shared, until, Fixture } from './fixture.mjs';
 
-const folder = process.env.PICTURES ?? join(tmpdir(), 'kith-pictures');
+const folder = process.env.SCREENSHOTS ?? join(tmpdir(), 'kith-pictures');
 const only = new RegExp(process.env.ONLY ?? '');
 const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 const views = {
-  desk: { viewport: { width: 1440, height: 900 }, colorScheme: 'light' },
+  desktop: { viewport: { width: 1440, height: 900 }, colorScheme: 'light' },
   'desk-dark': { viewport: { width: 1440, height: 900 }, colorScheme: 'dark', locale: 'ru' },
   tablet: { viewport: { width: 820, height: 900 }, colorScheme: 'light', locale: 'ru' },
   'tablet-dark': { viewport: { width: 820, height: 900 }, colorScheme: 'dark' },
@@ -23,7 +23,7 @@ const views = {
   'phone-dark': { ...phone, colorScheme: 'dark' },
 };
 
-/** people have what is hard to draw: long names, no picture, other scripts. */
+/** people have what is hard to draw: long names, no image, other scripts. */
 const people = [
   ['Priya', '/art/priya.svg'],
   ['Tomás', '/art/tomas.svg'],
@@ -109,7 +109,7 @@ async function withTribes(ann, all) {
   const [priya, tomas, elena, wang, max, sam] = all;
   const photos = await Promise.all(
     ['cove', 'bay', 'dusk', 'ridge', 'night'].map(async (art) => ({
-      image: { media: await upload(priya, await picture(art)) },
+      image: { media: await upload(priya, await sampleImage(art)) },
     })),
   );
   const about = {
@@ -121,7 +121,7 @@ async function withTribes(ann, all) {
     request_id: 'tribe',
     name: 'Harbour Paddlers',
     visibility: 'PUBLIC',
-    cover: (await upload(ann, await picture('dawn'))).ref,
+    cover: (await upload(ann, await sampleImage('dawn'))).ref,
     ...about,
   });
   for (const p of all) await p.call('Groups.Join', { conversation_id });
@@ -172,7 +172,7 @@ async function withTribes(ann, all) {
     visibility: 'PUBLIC',
     tags: ['kayak', 'rowing', 'early mornings'],
     home,
-    cover: (await upload(elena, await picture('ridge'))).ref,
+    cover: (await upload(elena, await sampleImage('ridge'))).ref,
     description: 'Eights, fours and a few stubborn kayaks. We leave from the Pont Neuf before the barges wake up.',
   });
   await elena.call('Messages.Send', {
@@ -215,7 +215,7 @@ async function withTribes(ann, all) {
   };
 }
 
-/** withAlbums gives Ann's tribe albums, in one of which somebody wants a picture removed. */
+/** withAlbums gives Ann's tribe albums, in one of which somebody wants an image removed. */
 async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
   const album = async (title, kind, arts) => {
     const { seq } = await priya.call('Albums.Create', { conversation_id, title, shared: true, readers: { kind } });
@@ -225,7 +225,7 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
         conversation_id,
         seq,
         items: [
-          { image: { media: await upload(who, await picture(art, 900, 600)), caption: 'Just before the wind came' } },
+          { image: { media: await upload(who, await sampleImage(art, 900, 600)), caption: 'Just before the wind came' } },
         ],
       });
     }
@@ -244,10 +244,10 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
 }
 
 /** town fills somebody's chats, and returns the addresses of what is in them. */
-async function town(world, ann) {
+async function town(fixture, ann) {
   const all = [];
   for (const [i, [name, avatar]] of people.entries()) {
-    const person = await world.reader(`friend${i}`);
+    const person = await fixture.apiUser(`friend${i}`);
     await person.call('Profiles.Change', {
       request_id: 'face',
       first_name: name,
@@ -292,7 +292,7 @@ async function town(world, ann) {
     avatar: '/art/ann.svg',
   });
   const [priya, tomas, elena, wang, max, sam] = all;
-  const direct = await world.direct(ann, priya);
+  const direct = await fixture.direct(ann, priya);
   const seq = await priya.says(direct, 'Who still needs a life jacket?');
   await ann.says(direct, 'Мне нужен, размер L 🙏', { reply: { seq } });
   await priya.says(
@@ -308,11 +308,11 @@ async function town(world, ann) {
     [max, 'Thank you!'],
   ];
   for (const [person, text] of greetings) {
-    const talk = await world.direct(ann, person);
+    const talk = await fixture.direct(ann, person);
     await ann.says(talk, 'The boat is ready');
     await person.says(talk, text);
   }
-  const group = await world.group('Sunday paddle', ann, ...all);
+  const group = await fixture.group('Sunday paddle', ann, ...all);
   const first = await tomas.says(group, 'We meet at 07:30 at the harbour');
   await ann.call('Pins.Pin', { conversation_id: group, request_id: 'p', seq: first });
   await ann.call('Pins.Pin', {
@@ -351,8 +351,8 @@ async function town(world, ann) {
     channel,
     'The harbour is closed on Friday morning. Boats that are in the water by Thursday evening can stay.',
   );
-  await world.group('Без названия и очень длинное имя группы', elena, ann);
-  const away = await world.direct(ann, sam);
+  await fixture.group('Без названия и очень длинное имя группы', elena, ann);
+  const away = await fixture.direct(ann, sam);
   await ann.call('Dialogs.SetArchived', { request_id: 'a', conversation_id: away, archived: true });
   await ann.call('Dialogs.SetPinned', { request_id: 'b', conversation_id: group, place: 1 });
   await ann.call('Timers.Schedule', {
@@ -361,7 +361,7 @@ async function town(world, ann) {
     content: { text: { text: 'Good morning!' } },
     at: Date.now() + 90_000_000,
   });
-  const stranger = await world.reader('stranger');
+  const stranger = await fixture.apiUser('stranger');
   await stranger.call('Profiles.Change', {
     request_id: 'face',
     first_name: 'Ingrid',
@@ -401,7 +401,7 @@ async function town(world, ann) {
     user_ids: [sam.id, wang.id],
     rule: 'REFUSED',
   });
-  const unsent = await world.group('Birthday', priya, ann);
+  const unsent = await fixture.group('Birthday', priya, ann);
   const { id } = await ann.call('Timers.Schedule', {
     conversation_id: unsent,
     content: { text: { text: 'Many happy returns!' } },
@@ -411,7 +411,7 @@ async function town(world, ann) {
   await ann.call('Timers.ChangeScheduled', { conversation_id: unsent, id, now: true });
   return {
     unsent,
-    ...(await withFiles(world, ann, priya, tomas)),
+    ...(await withFiles(fixture, ann, priya, tomas)),
     ...(await withTribes(ann, all)),
     ann,
     priya,
@@ -424,19 +424,19 @@ async function town(world, ann) {
   };
 }
 
-/** withFiles makes a group with pictures and one with other files, and returns them with what can be offered there. */
-async function withFiles(world, ann, priya, tomas) {
+/** withFiles makes a group with images and one with other files, and returns them with what can be offered there. */
+async function withFiles(fixture, ann, priya, tomas) {
   const [photos, papers] = [
-    await world.group('Photos', ann, priya, tomas),
-    await world.group('Papers', ann, priya, tomas),
+    await fixture.group('Photos', ann, priya, tomas),
+    await fixture.group('Papers', ann, priya, tomas),
   ];
   const samples = [
-    await picture('dawn'),
-    await picture('cove', 900, 1200),
-    await picture('dusk'),
-    await picture('ridge', 1200, 1200),
-    await picture('night'),
-    await film(),
+    await sampleImage('dawn'),
+    await sampleImage('cove', 900, 1200),
+    await sampleImage('dusk'),
+    await sampleImage('ridge', 1200, 1200),
+    await sampleImage('night'),
+    await sampleVideo(),
   ];
   const image = async (who, i) => ({ media: await upload(who, samples[i]) });
   const send = async (who, conversation_id, content) =>
@@ -470,7 +470,7 @@ async function withFiles(world, ann, priya, tomas) {
   await send(tomas, papers, { image: lost });
   await tomas.call('Files.Delete', { request_id: 'd', ref: lost.media.ref });
   await send(tomas, papers, { file: { media: await upload(tomas, table), name: table.name } });
-  await send(tomas, papers, { voice: { media: await upload(tomas, sound(14)), duration_ms: 14_000, waveform } });
+  await send(tomas, papers, { voice: { media: await upload(tomas, sampleAudio(14)), duration_ms: 14_000, waveform } });
   await send(ann, papers, {
     file: { media: await upload(ann, table), name: 'Route.gpx', caption: 'The way around the island' },
   });
@@ -543,7 +543,7 @@ const screens = ({
   };
   const share = async (page) => {
     await locations(page);
-    await page.locator('.locating .i-pulse').click();
+    await page.locator('.locating .i-activity').click();
   };
   /** walking lets Ann share her live location, and Priya come towards her. */
   const walking = async (page) => {
@@ -757,7 +757,7 @@ const screens = ({
     'live-ended': [
       `#/c/${direct}`,
       async (page) => {
-        // Otherwise all later pictures would have its strip.
+        // Otherwise all later images would have its strip.
         for (const person of [ann, priya]) await person.call('Consents.Withdraw', { purpose: 'live_location' });
         await page.locator('.lives').waitFor({ state: 'detached' });
       },
@@ -987,7 +987,7 @@ const ofModels = (ann) => {
   };
 };
 
-/** show opens the client for somebody, or for nobody, and takes a picture of each screen. */
+/** show opens the client for somebody, or for nobody, and takes an image of each screen. */
 async function show(view, user, screens, at = shared.server) {
   const context = await shared.browser.newContext({
     locale: 'en',
@@ -1015,7 +1015,7 @@ async function show(view, user, screens, at = shared.server) {
   await context.close();
 }
 
-/** showCluster takes pictures of the console of a cluster that has lost a node. */
+/** showCluster takes images of the console of a cluster that has lost a node. */
 async function showCluster() {
   const cluster = await Cluster.start();
   try {
@@ -1023,7 +1023,7 @@ async function showCluster() {
     await cluster.ends(cluster.nodes[2], 'SIGKILL');
     for (const view of Object.keys(views)) {
       const page = await shared.browser.newPage(views[view]);
-      await page.goto(cluster.nodes[0].operate('console'));
+      await page.goto(cluster.nodes[0].runCommand('console'));
       await page.getByRole('link', { name: 'Away: node-3' }).click();
       await page.getByRole('table').getByText('away for').waitFor();
       await page.screenshot({ path: `${folder}/console-cluster-${view}.png` });
@@ -1039,10 +1039,10 @@ await mkdir(folder, { recursive: true });
 await shared.start();
 try {
   if (only.test('console-cluster')) await showCluster();
-  const world = new World();
-  const ann = await world.reader('Ann');
-  const newcomer = await world.reader('Eve');
-  const places = await town(world, ann);
+  const fixture = new Fixture();
+  const ann = await fixture.apiUser('Ann');
+  const newcomer = await fixture.apiUser('Eve');
+  const places = await town(fixture, ann);
   for (const view of Object.keys(views)) {
     await show(view, ann, screens(places));
     const models = await Server.town(1); // One for each view: an assistant greets only in an empty talk.

@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { axe, barriers } from './accessibility.test.mjs';
-import { story } from './browser-test.mjs';
+import { axe, accessibilityViolations } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
-story(
+browserTest(
   'a word is found and leads to its message: also with a typo, a filter and in Chinese, but not when it is deleted',
-  async (world) => {
-    const ann = await world.person('Ann', { viewport: { width: 390, height: 780 }, reducedMotion: 'reduce' });
-    const bob = await world.reader('Bob');
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const ann = await fixture.person('Ann', { viewport: { width: 390, height: 780 }, reducedMotion: 'reduce' });
+    const bob = await fixture.apiUser('Bob');
+    const talk = await fixture.direct(ann, bob);
     await bob.says(talk, 'The key is under the lighthouse');
     await Promise.all(Array.from({ length: 80 }, (_, i) => bob.says(talk, `m-${i}`)));
     await bob.says(talk, '明天早上在码头见面');
@@ -34,7 +34,7 @@ story(
     await bob.call('Messages.Revoke', { conversation_id: talk, seq: second });
     await until(['Which of the lighthouses?', 'The key is under the lighthouse'], () => hits(ann));
     await ann.page.evaluate(await readFile(axe, 'utf8'));
-    await until([], () => ann.page.evaluate(barriers));
+    await until([], () => ann.page.evaluate(accessibilityViolations));
 
     await ann.chats.getByRole('combobox', { name: 'From' }).selectOption({ label: 'Bob' });
     await until(['The key is under the lighthouse'], () => hits(ann));
@@ -55,15 +55,15 @@ story(
   },
 );
 
-story(
+browserTest(
   'one chat is searched page by page, a tribe for its posts and members, and suggestions can be removed',
-  async (world) => {
-    const { ann, bob, talk } = await world.chat();
-    const tribe = await world.tribe(
-      { name: `Canoe Club ${world.number}`, visibility: 'PUBLIC' },
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    const tribe = await fixture.tribe(
+      { name: `Canoe Club ${fixture.number}`, visibility: 'PUBLIC' },
       ann,
       bob,
-      ...Array.from({ length: 8 }, (_, i) => world.passerBy(i)),
+      ...Array.from({ length: 8 }, (_, i) => fixture.unnamedUser(i)),
     );
     const seq = await ann.says(tribe, 'A kayak for sale');
     await bob.says(
@@ -91,7 +91,7 @@ story(
     await until(['A kayak for sale'], () => hits(ann));
     await ann.search.fill('spraydeck');
     await ann.row('With a spraydeck?').waitFor();
-    await world.pictured(ann, 'search-comment');
+    await fixture.screenshot(ann, 'search-comment');
     await ann.row('With a spraydeck?').click();
     await ann.page.getByRole('textbox', { name: /comment/i }).waitFor();
     await ann.page.getByRole('link', { name: 'Members' }).click();
@@ -123,8 +123,8 @@ const indexed = (person, words, n) =>
 const hits = async ({ chats }) =>
   (await chats.getByRole('link').getByRole('paragraph').allInnerTexts()).map((text) => text.replace(/^\w+: /, ''));
 
-story('search: a slow one waits for the end of the typing, and one that was too much is asked again', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('search: a slow one waits for the end of the typing, and one that was too much is asked again', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, 'harbour walkabout');
   let [searches, refusals] = [0, 0];
   await ann.context.routeWebSocket(/websocket/, (socket) => {

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
-export const program = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
+export const binary = process.env.SERVER_BINARY ?? fileURLToPath(new URL('../../bin/kith', import.meta.url));
 
 /** The server takes no secret from its command line. */
 const secret = (setting) => setting.includes('secret=');
@@ -38,7 +38,7 @@ export class Server {
   static async town(clock) {
     const server = await Server.#run(() => ['dev', `--clock=${clock}`], []);
     server.port = Number(await server.#says(/(?<=HTTP .*:)\d+$/));
-    server.tokenLife *= clock;
+    server.tokenTtl *= clock;
     server.key = createPrivateKey(
       await readFile(
         join(
@@ -55,7 +55,7 @@ export class Server {
     const server = new Server();
     server.dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
     server.process = spawn(
-      program,
+      binary,
       [
         ...command(server.dir),
         '--listen-ws=127.0.0.1:0',
@@ -96,13 +96,13 @@ export class Server {
     ]);
   }
 
-  tokenLife = 3600; // Seconds of the server's clock.
+  tokenTtl = 3600; // Seconds of the server's clock.
 
   /** stop ends it like an operator. */
   async stop() {
     this.process.kill('SIGTERM');
     const code = await this.ended;
-    this.doors.destroy();
+    this.agent.destroy();
     await rm(this.dir, { recursive: true });
     if (code !== 0) throw new Error(`the server ended with code ${code}`);
   }
@@ -111,24 +111,24 @@ export class Server {
   token(user, device, more) {
     const now = Math.floor(Date.now() / 1000);
     const part = (what) => Buffer.from(JSON.stringify(what)).toString('base64url');
-    const text = `${part({ alg: 'EdDSA', typ: 'JWT' })}.${part({ sub: user, tenant: 'demo', device, iat: now, exp: now + this.tokenLife, ...more })}`;
+    const text = `${part({ alg: 'EdDSA', typ: 'JWT' })}.${part({ sub: user, tenant: 'demo', device, iat: now, exp: now + this.tokenTtl, ...more })}`;
     return `${text}.${sign(null, Buffer.from(text), this.key).toString('base64url')}`;
   }
 
-  /** operate runs a command of the operator, and returns what it prints. */
-  operate(...words) {
-    return execFileSync(program, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim();
+  /** runCommand runs a command of the operator, and returns what it prints. */
+  runCommand(...words) {
+    return execFileSync(binary, [...words, `--addr=${this.internal}`], { encoding: 'utf8' }).trim();
   }
 
   /** The server closes a connection that was idle for 60 s. A call on it at that moment would fail, so it is closed here first. */
-  doors = new Agent({ keepAlive: true, maxSockets: 16, timeout: 30_000 });
+  agent = new Agent({ keepAlive: true, maxSockets: 16, timeout: 30_000 });
 
   /** call does something in somebody's name, as from another device of theirs. */
   async call(token, method, body = {}) {
     const { status, text } = await new Promise((resolve, reject) => {
       const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
       const sent = request(
-        { port: this.port, host: '127.0.0.1', path: `/v1/${method}`, method: 'POST', headers, agent: this.doors },
+        { port: this.port, host: '127.0.0.1', path: `/v1/${method}`, method: 'POST', headers, agent: this.agent },
         async (reply) => {
           let text = '';
           for await (const part of reply) text += part;

@@ -8,14 +8,14 @@ import { json } from 'node:stream/consumers';
 import Provider from 'oidc-provider';
 import { until } from './fixture.mjs';
 
-export async function listening() {
+export async function listenOnFreePort() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   return [server, server.address().port];
 }
 
 export async function mailServer() {
-  const [free, port] = await listening();
+  const [free, port] = await listenOnFreePort();
   await once(free.close(), 'close');
   const smtp = spawn('aiosmtpd', ['-n', '-l', `127.0.0.1:${port}`], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -51,9 +51,9 @@ export async function mailServer() {
   };
 }
 
-/** carrier is the webhook for SMS and calls. */
-export async function carrier() {
-  const [server, port] = await listening();
+/** smsGateway is the webhook for SMS and calls. */
+export async function smsGateway() {
+  const [server, port] = await listenOnFreePort();
   const unread = [];
   server.on('request', async (request, reply) => {
     unread.push((await json(request)).data);
@@ -66,9 +66,9 @@ export async function carrier() {
   };
 }
 
-/** provider takes any name and password, once it was told where Kith is. */
-export async function provider() {
-  const [server, port] = await listening();
+/** oidcProvider takes any name and password, once it was told where Kith is. */
+export async function oidcProvider() {
+  const [server, port] = await listenOnFreePort();
   const issuer = `http://127.0.0.1:${port}`;
   return {
     issuer,

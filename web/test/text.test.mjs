@@ -1,22 +1,22 @@
 // Whatever people write and call themselves is text, and fits.
 
 import assert from 'node:assert/strict';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { shared } from './fixture.mjs';
 
 const phone = { width: 390, height: 780 };
 
-story('what people write neither runs as code nor breaks the page', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.reader('Bob');
+browserTest('what people write neither runs as code nor breaks the page', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.apiUser('Bob');
   const name = 'Nikolaos '.repeat(7).trim();
   await bob.call('Profiles.Change', {
     request_id: 'long',
     first_name: `<b>${name.slice(0, 40)}`,
     last_name: 'Papadimitriou'.repeat(5).slice(0, 64),
   });
-  const talk = await world.direct(ann, bob);
-  const group = await world.group(`<script>window.ran = 1</script> ${'x'.repeat(96)}`, bob, ann);
+  const talk = await fixture.direct(ann, bob);
+  const group = await fixture.group(`<script>window.ran = 1</script> ${'x'.repeat(96)}`, bob, ann);
   const texts = [
     '<img src=x onerror="window.ran = 1">',
     '<script>window.ran = 1</script>',
@@ -50,10 +50,10 @@ story('what people write neither runs as code nor breaks the page', async (world
   assert.equal(await ann.page.evaluate(() => window.ran), undefined);
 });
 
-story('a text of 20,000 characters arrives whole', async (world) => {
-  const ann = await world.person('Ann');
-  const bob = await world.person('Bob');
-  await world.direct(ann, bob);
+browserTest('a text of 20,000 characters arrives whole', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob');
+  await fixture.direct(ann, bob);
   await ann.opens('Bob');
   await bob.opens('Ann');
   const words = Array.from({ length: 3000 }, (_, i) => `w${1000 + i}`);
@@ -64,15 +64,15 @@ story('a text of 20,000 characters arrives whole', async (world) => {
   assert.deepEqual(await bob.reads(/w\d+/g), words);
 });
 
-story('thousands of emoji in a message do not freeze the page', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('thousands of emoji in a message do not freeze the page', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, `${'❤'.repeat(4095)}!`);
   await bob.says(talk, 'still there?');
   await ann.sees('still there?');
 });
 
-story('a link says where it leads, and a quote that it is a part', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a link says where it leads, and a quote that it is a part', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   const text = 'https://bank.example/login';
   await bob.says(talk, '', {
     content: { text: { text, entities: [{ type: 'link', length: text.length, value: 'https://evil.example/' }] } },
@@ -83,10 +83,10 @@ story('a link says where it leads, and a quote that it is a part', async (world)
   assert.deepEqual(await ann.reads(/\(evil\.example\)|…I hate it…/g), ['(evil.example)', '…I hate it…']);
 });
 
-story('a picture cannot make the browser ask for any other address', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
+browserTest('a picture cannot make the browser ask for any other address', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
   await bob.call('Profiles.Change', { request_id: 'face', first_name: 'Bob', avatar: '/v1/export' });
-  await bob.says(await world.direct(ann, bob), '', {
+  await bob.says(await fixture.direct(ann, bob), '', {
     content: { image: { media: { ref: '/art/../v1/export' }, caption: 'look' } },
   });
   await ann.opens('Bob');
@@ -94,8 +94,8 @@ story('a picture cannot make the browser ask for any other address', async (worl
   assert.equal(await ann.page.locator('img').count(), 0);
 });
 
-story('a pile of accents covers nothing around its message, or its bio', async (world) => {
-  const { ann, bob, talk } = await world.chat();
+browserTest('a pile of accents covers nothing around its message, or its bio', async (fixture) => {
+  const { ann, bob, talk } = await fixture.chat();
   await bob.says(talk, `Z${'\u030d\u0489\u0352'.repeat(300)} a${'\u0301'.repeat(300)}`);
   const words = ann.log.getByText(/^Z/);
   const { x, y, width, height } = await words.locator('..').boundingBox();
@@ -108,7 +108,7 @@ story('a pile of accents covers nothing around its message, or its bio', async (
     w.style.visibility = 'hidden';
   });
   assert.deepEqual(
-    (await around()).map((picture, i) => picture.equals(before[i])),
+    (await around()).map((image, i) => image.equals(before[i])),
     [true, true],
   );
 
@@ -130,8 +130,8 @@ story('a pile of accents covers nothing around its message, or its bio', async (
   assert.ok(covered.equals(await above()), 'the accents of a bio cover what is above it');
 });
 
-story('a refusal is in the language of the page', async (world) => {
-  const [ann, bob] = [await world.person('Ann', { locale: 'zh' }), await world.reader('Bob')];
+browserTest('a refusal is in the language of the page', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann', { locale: 'zh' }), await fixture.apiUser('Bob')];
   const { conversation_id } = await ann.call('Directs.Open', { user_id: bob.id });
   for (const text of ['一', '二', '三']) await ann.says(conversation_id, text);
   await ann.page.getByRole('link', { name: 'Bob' }).click();
@@ -140,25 +140,25 @@ story('a refusal is in the language of the page', async (world) => {
   await ann.page.getByText('最多可以发送 3 条消息').waitFor();
 });
 
-story('a long name does not push the mark of a scammer off the screen', async (world) => {
-  const { ann, bob } = await world.chat();
+browserTest('a long name does not push the mark of a scammer off the screen', async (fixture) => {
+  const { ann, bob } = await fixture.chat();
   await bob.call('Profiles.Change', { request_id: 'long', first_name: 'W'.repeat(60) });
-  shared.server.operate('mark', bob.id, 'scam', '--reason=reported');
+  shared.server.runCommand('mark', bob.id, 'scam', '--reason=reported');
   await ann.page.setViewportSize(phone);
   const { x, width } = await ann.page.getByRole('heading', { name: 'WWW' }).getByTitle('scam').boundingBox();
   assert.ok(x + width < phone.width, `the mark is at ${x} px`);
 });
 
-story('a search needs no accents', async (world) => {
-  const { ann } = await world.chat();
-  await world.group('Ёлка у Tomás', ann);
+browserTest('a search needs no accents', async (fixture) => {
+  const { ann } = await fixture.chat();
+  await fixture.group('Ёлка у Tomás', ann);
   await ann.page.getByRole('searchbox', { name: 'Search chats' }).fill('елка tomas');
   await ann.row('Bob').waitFor({ state: 'detached' });
   await ann.row('Ёлка').waitFor();
 });
 
-story('Escape in an input method does not leave the chat', async (world) => {
-  const { ann, talk } = await world.chat();
+browserTest('Escape in an input method does not leave the chat', async (fixture) => {
+  const { ann, talk } = await fixture.chat();
   await ann.field.dispatchEvent('keydown', { key: 'Escape', isComposing: true });
   assert.equal(await ann.page.evaluate(() => location.hash), `#/c/${talk}`);
 });

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { sound, upload } from './samples.mjs';
+import { sampleAudio, upload } from './samples.mjs';
 import { Server } from './server.mjs';
-import { story } from './browser-test.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const phrases = {
@@ -16,8 +16,8 @@ const phrases = {
 const [first, second, third] = Object.keys(phrases);
 const spoken = 'I am at the slipway already, and I have a spare paddle for you.';
 
-/** bureau gives a story a server whose translator is LibreTranslate, and Ann her chat with Bob. */
-async function bureau(world) {
+/** bureau gives a test a server whose translator is LibreTranslate, and Ann her chat with Bob. */
+async function bureau(fixture) {
   const outside = { got: [], down: false };
   const other = createServer(async (request, reply) => {
     const q = new URLSearchParams(await text(request)).get('q');
@@ -35,7 +35,7 @@ async function bureau(world) {
   }).unref();
   await new Promise((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${other.address().port}`;
-  world.server = await Server.start(
+  fixture.server = await Server.start(
     ...[
       'translator.kind=libretranslate',
       `translator.url=${url}`,
@@ -47,10 +47,10 @@ async function bureau(world) {
       'run_by=Harbour Club',
     ].map((s) => `tenants.demo.${s}`),
   );
-  const [ann, bob] = [await world.visitor('Ann'), await world.visitor('Bob')];
+  const [ann, bob] = [await fixture.visitor('Ann'), await fixture.visitor('Bob')];
   await bob.call('Profiles.Change', { request_id: 'name', first_name: 'Bob' });
-  await bob.leaves();
-  const talk = await world.direct(ann, bob);
+  await bob.closesPage();
+  const talk = await fixture.direct(ann, bob);
   await until(true, () =>
     ann.page.evaluate(
       () =>
@@ -71,10 +71,10 @@ async function bureau(world) {
 
 const button = (within, name) => within.getByRole('button', { name, exact: true });
 
-story(
+browserTest(
   'translate: a message is translated after the person has agreed, and a chat until they take that back',
-  async (world) => {
-    const { ann, bob, talk, outside } = await bureau(world);
+  async (fixture) => {
+    const { ann, bob, talk, outside } = await bureau(fixture);
     await bob.says(talk, first);
     await ann.says(talk, 'Sí, claro');
     const seq = await bob.says(talk, second);
@@ -82,7 +82,7 @@ story(
     await ann.chooses('Translate', first);
     const sheet = ann.page.getByRole('dialog', { name: 'Translate messages' });
     await sheet.getByText('The text of the message').waitFor();
-    await world.pictured(ann, 'translate-consent');
+    await fixture.screenshot(ann, 'translate-consent');
     assert.deepEqual(outside.got, []);
     await button(sheet, 'Agree').click();
     await ann.sees(phrases[first]);
@@ -91,7 +91,7 @@ story(
     await button(ann.page.getByRole('region', { name: 'Bob' }), 'More').click();
     await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
     await ann.sees(phrases[second]);
-    await world.pictured(ann, 'translate-chat');
+    await fixture.screenshot(ann, 'translate-chat');
     await bob.call('Messages.Edit', { conversation_id: talk, seq, content: { text: { text: third } } });
     await ann.sees(phrases[third]);
     await ann.seesNoMore(phrases[second]);
@@ -100,7 +100,7 @@ story(
     ann.refusals.push(503, 403);
     await bob.says(talk, second);
     await ann.page.getByText('the translator does not answer').waitFor();
-    await world.pictured(ann, 'translate-down');
+    await fixture.screenshot(ann, 'translate-down');
     outside.down = false;
     await button(ann.page, 'Try again').click();
     await ann.sees(phrases[second]);
@@ -111,38 +111,38 @@ story(
   },
 );
 
-story('translate: a voice message is written down, and the settings lead to all who get data', async (world) => {
-  const { ann, bob, talk } = await bureau(world);
+browserTest('translate: a voice message is written down, and the settings lead to all who get data', async (fixture) => {
+  const { ann, bob, talk } = await bureau(fixture);
   const { seq } = await bob.call('Messages.Send', {
     conversation_id: talk,
-    content: { voice: { media: await upload(bob, sound(4)), duration_ms: 4000 } },
+    content: { voice: { media: await upload(bob, sampleAudio(4)), duration_ms: 4000 } },
   });
   await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'Show as text' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Turn voice into text' });
   await sheet.getByText('Ears Ltd, Ireland').waitFor();
-  await world.pictured(ann, 'transcript-consent');
+  await fixture.screenshot(ann, 'transcript-consent');
   await button(sheet, 'Agree').click();
   await ann.sees(spoken);
-  await world.pictured(ann, 'transcript');
+  await fixture.screenshot(ann, 'transcript');
   await bob.call('Messages.Revoke', { conversation_id: talk, seq });
   await ann.seesNoMore(spoken);
 
-  await ann.canWorkAlone();
+  await ann.installWorker();
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });
   const link = ann.page.getByRole('link', { name: 'Who else gets data' });
   await link.scrollIntoViewIfNeeded();
-  await world.pictured(ann, 'processors-link');
+  await fixture.screenshot(ann, 'processors-link');
   const [page] = await Promise.all([ann.context.waitForEvent('page'), link.click()]);
   await page.getByText('Ears Ltd, Ireland').waitFor();
-  await world.pictured({ page }, 'processors');
+  await fixture.screenshot({ page }, 'processors');
 });
 
-story('translate: a post and a comment are translated once, whatever else happens to them', async (world) => {
-  const { ann, bob, outside } = await bureau(world);
-  const conversation_id = await world.tribe({ name: 'Remeros', visibility: 'PUBLIC' }, bob, ann);
+browserTest('translate: a post and a comment are translated once, whatever else happens to them', async (fixture) => {
+  const { ann, bob, outside } = await bureau(fixture);
+  const conversation_id = await fixture.tribe({ name: 'Remeros', visibility: 'PUBLIC' }, bob, ann);
   const { seq } = await bob.call('Messages.Send', { conversation_id, content: { post: { text: { text: first } } } });
   await bob.says((await bob.call('Comments.Open', { conversation_id, seq })).conversation_id, second);
   await ann.page.evaluate((to) => {
@@ -157,7 +157,7 @@ story('translate: a post and a comment are translated once, whatever else happen
   await button(comment, 'What to do with this comment').click();
   await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
   await comment.getByText(phrases[second]).waitFor();
-  await world.pictured(ann, 'translate-post');
+  await fixture.screenshot(ann, 'translate-post');
   await bob.call('Messages.Edit', { conversation_id, seq, content: { post: { text: { text: third } } } });
   await post.getByText(phrases[third]).waitFor();
   assert.deepEqual(outside.got, [first, second, third]);

@@ -1,8 +1,8 @@
 // Tribes: founding one, posts and who reads them, comments, reports and bans.
 
 import assert from 'node:assert/strict';
-import { picture } from './samples.mjs';
-import { story } from './browser-test.mjs';
+import { sampleImage } from './samples.mjs';
+import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
 const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
@@ -54,17 +54,17 @@ async function fits({ page }) {
   assert.deepEqual(wide, [], 'something is wider than the phone');
 }
 
-story(
+browserTest(
   'three people found a tribe, post pictures, quarrel, report and ban, and one reads it all on a phone',
-  async (world) => {
+  async (fixture) => {
     const [ann, bob, cat] = await Promise.all([
-      world.person('Ann', {
+      fixture.person('Ann', {
         viewport: { width: 1440, height: 900 },
         permissions: ['geolocation'],
         geolocation: { latitude: 22.38, longitude: 114.27 },
       }),
-      world.person('Bob'),
-      world.person('Cat', phone),
+      fixture.person('Bob'),
+      fixture.person('Cat', phone),
     ]);
     for (const p of [ann, bob, cat])
       await p.call('Profiles.Change', {
@@ -72,10 +72,10 @@ story(
         first_name: p.name,
         avatar: `/art/${p.name.toLowerCase()}.svg`,
       });
-    const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => picture(art, 900, 600)));
+    const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => sampleImage(art, 900, 600)));
     await ann.page.getByRole('link', { name: 'Tribes' }).click();
     await ann.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
-    await world.pictured(ann, 'tribes-none');
+    await fixture.screenshot(ann, 'tribes-none');
     await button(ann, 'Found a tribe').last().click();
     await gives(ann, button(ann, 'Add a cover'), photos[3]);
     await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
@@ -92,7 +92,7 @@ story(
     await sheet(ann).getByRole('combobox', { name: 'Joining' }).selectOption('By request');
     await sheet(ann).getByLabel('A question').fill('Can you swim?');
     await sheet(ann).getByRole('switch', { name: 'Home area' }).click();
-    await world.pictured(ann, 'tribes-found');
+    await fixture.screenshot(ann, 'tribes-found');
     await button(ann, 'Create').click();
     await ann.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
     await button(ann, 'Show its home area').click();
@@ -109,7 +109,7 @@ story(
     await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
     await sheet(ann).getByText('also outside the tribe').waitFor();
     await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
-    await world.pictured(ann, 'tribes-write');
+    await fixture.screenshot(ann, 'tribes-write');
     await button(ann, 'Publish').click();
     await post(ann, 'Nineteen').getByText('visible on the open web').waitFor();
 
@@ -119,7 +119,7 @@ story(
     ]) {
       await goes(p, link);
       await until(3, () => post(p, 'Nineteen').getByRole('button', { name: 'Photo' }).count());
-      if (p === bob) await world.pictured(bob, 'tribes-stranger');
+      if (p === bob) await fixture.screenshot(bob, 'tribes-stranger');
       await button(p, 'Ask to join').click();
       await sheet(p).getByText('Can you swim?').waitFor();
       await sheet(p).getByRole('textbox').fill(answer);
@@ -132,7 +132,7 @@ story(
     for (const p of [bob, cat]) await button(ann, `Let in ${p.name}`).click();
     await button(ann, 'Members').click();
     await button(cat, 'Joined').waitFor();
-    await world.pictured(ann, 'tribes-members');
+    await fixture.screenshot(ann, 'tribes-members');
     await visits(ann, 'Chats');
     await button(ann, 'New chat').click();
     await sheet(ann).getByRole('textbox').fill('Tides and weather');
@@ -141,7 +141,7 @@ story(
     assert.equal(await ann.row('Harbour Paddlers').count(), 0, 'a tribe is among the chats');
     await visits(bob, 'Chats');
     await button(bob, /^Join Tides/).waitFor();
-    await world.pictured(bob, 'tribes-chats');
+    await fixture.screenshot(bob, 'tribes-chats');
     await button(bob, /^Join Tides/).click();
     await bob.sees('High water at nine');
 
@@ -161,11 +161,11 @@ story(
     await comment(ann, 'as the rules say').getByRole('button', { name: 'Like, 0' }).click();
     await comments(bob, 'People like Cat should stay on the beach');
     await comment(ann, 'stay on the beach').waitFor();
-    await world.pictured(ann, 'tribes-comments');
+    await fixture.screenshot(ann, 'tribes-comments');
     await chooses(cat, comment(cat, 'stay on the beach'), 'Report');
     await sheet(cat).getByRole('radio', { name: 'Harassment' }).check();
     await sheet(cat).getByRole('textbox').fill('This is the third time');
-    await world.pictured(cat, 'tribes-report');
+    await fixture.screenshot(cat, 'tribes-report');
     await button(cat, 'Report').click();
     await fits(cat);
 
@@ -174,7 +174,7 @@ story(
     await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
     const report = ann.page.getByRole('article', { name: 'Report about Bob' });
     await report.getByText('This is the third time').waitFor();
-    await world.pictured(ann, 'tribes-reports');
+    await fixture.screenshot(ann, 'tribes-reports');
     await button(report, 'Ban the author').click();
     await sheet(ann)
       .getByRole('button', { name: /^(Remove|Ban)/ })
@@ -187,10 +187,10 @@ story(
     await bob.page.getByRole('link', { name: 'Back to the posts' }).click();
     await bob.page.getByText('A moderator has banned you').waitFor();
     assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
-    await world.pictured(bob, 'tribes-banned');
+    await fixture.screenshot(bob, 'tribes-banned');
     await goes(bob, '#/t/activity');
     await bob.page.getByText('Rule 2: be kind').waitFor();
-    await world.pictured(bob, 'tribes-activity');
+    await fixture.screenshot(bob, 'tribes-activity');
     await visits(ann, 'Members');
     await button(ann, 'What to do with Cat').click();
     await ann.page.getByRole('menuitem', { name: 'Report' }).click();
@@ -201,7 +201,7 @@ story(
     );
     await visits(ann, 'Joined and left');
     await ann.page.getByText('Was banned · Ann').waitFor();
-    await world.pictured(ann, 'tribes-records');
+    await fixture.screenshot(ann, 'tribes-records');
 
     await cat.page.getByRole('link', { name: 'Back to the posts' }).click();
     await visits(ann, 'Posts');
@@ -218,7 +218,7 @@ story(
     await post(ann, 'next Sunday').getByText('1 vote').waitFor();
     await chooses(ann, post(ann, 'Nineteen'), 'Pin');
     await cat.page.getByRole('article').first().getByText('Pinned').waitFor();
-    await world.pictured(ann, 'tribes-posts');
+    await fixture.screenshot(ann, 'tribes-posts');
     await fits(cat);
     await cat.page.getByRole('link', { name: '#caves' }).click();
     await gone(post(cat, 'next Sunday'));
@@ -228,7 +228,7 @@ story(
     await button(ann, 'Dissolve tribe').click();
     await button(sheet(ann), 'Dissolve tribe').click();
     await cat.page.getByText('This tribe was dissolved').waitFor();
-    await world.pictured(ann, 'tribes-settings');
+    await fixture.screenshot(ann, 'tribes-settings');
     await button(ann, 'Restore').click();
     await gone(cat.page.getByText('This tribe was dissolved'));
     await button(cat, 'Joined').click();
@@ -238,12 +238,12 @@ story(
   },
 );
 
-story(
+browserTest(
   'a post is only for its readers, also where it is shared or kept, and is sent once from a bad network',
-  async (world) => {
-    const [ann, bob, cat] = await Promise.all([world.person('Ann'), world.person('Bob'), world.reader('Cat')]);
-    const conversation_id = await world.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
-    const talk = await world.direct(ann, bob);
+  async (fixture) => {
+    const [ann, bob, cat] = await Promise.all([fixture.person('Ann'), fixture.person('Bob'), fixture.apiUser('Cat')]);
+    const conversation_id = await fixture.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
+    const talk = await fixture.direct(ann, bob);
     await goes(ann, `#/t/${conversation_id}`);
     await button(ann, 'Write to the tribe').click();
     await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
@@ -252,14 +252,14 @@ story(
     await sheet(ann).getByRole('textbox', { name: 'Link' }).fill('films.example/stalker');
     await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
     await button(sheet(ann), 'Bob').click();
-    await world.pictured(ann, 'tribes-chosen');
+    await fixture.screenshot(ann, 'tribes-chosen');
     await ann.page.reload(); // What was begun is still there, and for the same people.
     await button(ann, 'Write to the tribe').click();
     await ann.goesOffline();
     await button(ann, 'Publish').click();
     await ann.page.getByRole('article', { name: 'sending' }).waitFor();
     await ann.page.reload();
-    ann.link.mend();
+    ann.link.restore();
     await post(ann, 'A surprise').getByText('visible to chosen people').waitFor();
     const readBy = async (p) => (await p.call('Posts.List', { conversation_id })).posts?.length ?? 0;
     assert.deepEqual(await Promise.all([ann, bob, cat].map(readBy)), [1, 1, 0]);
@@ -270,13 +270,13 @@ story(
     await button(ann, 'Send').click();
     await bob.opens('Ann');
     await bob.log.getByRole('link', { name: 'A surprise' }).waitFor();
-    await world.pictured(bob, 'tribes-shared');
+    await fixture.screenshot(bob, 'tribes-shared');
     await bob.log.getByRole('link', { name: 'A surprise' }).click();
     await post(bob, 'A surprise').getByRole('link', { name: 'films.example' }).waitFor();
     await button(bob, 'Favourite').click();
     await goes(bob, '#/t/favourites');
     await post(bob, 'A surprise').getByRole('link', { name: 'Film Club 35' }).waitFor();
-    await world.pictured(bob, 'tribes-favourites');
+    await fixture.screenshot(bob, 'tribes-favourites');
     await chooses(ann, post(ann, 'A surprise'), 'Change who sees it');
     await sheet(ann).getByRole('combobox').selectOption('Only you');
     await button(ann, 'Save').click();
@@ -285,7 +285,7 @@ story(
     await bob.log.getByText('This post is not for you').waitFor();
     await goes(bob, '#/t/seen');
     await button(bob, 'Delete this record').first().waitFor();
-    await world.pictured(bob, 'tribes-seen');
+    await fixture.screenshot(bob, 'tribes-seen');
     await bob.page.getByRole('switch', { name: 'Keep a record' }).uncheck();
     await button(bob, 'Delete all records').click();
     await button(bob, 'Delete').click();
@@ -337,7 +337,7 @@ story(
     await button(bob, 'Send').click();
     await bob.page.getByRole('textbox').fill('And another thing');
     await cat.call('Messages.Revoke', { conversation_id, seq });
-    bob.link.mend();
+    bob.link.restore();
     await button(
       bob.page.getByRole('article', { name: 'Not sent' }).filter({ hasText: 'Too late' }),
       'Discard',
@@ -356,9 +356,9 @@ story(
   },
 );
 
-story('a notice and a reminder lead to their comment, and the keyboard keeps its place in a tribe', async (world) => {
-  const [ann, bob] = [await world.person('Ann'), await world.reader('Bob')];
-  const conversation_id = await world.tribe({ name: `Long Talkers ${world.number}`, visibility: 'PUBLIC' }, bob);
+browserTest('a notice and a reminder lead to their comment, and the keyboard keeps its place in a tribe', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+  const conversation_id = await fixture.tribe({ name: `Long Talkers ${fixture.number}`, visibility: 'PUBLIC' }, bob);
   const seq = await bob.says(conversation_id, 'Who comes?', { readers: { kind: 'PUBLIC' } });
   const focused = (what) => what.and(ann.page.locator(':focus')).waitFor();
   await goes(ann, `#/t/${conversation_id}`);
@@ -377,7 +377,7 @@ story('a notice and a reminder lead to their comment, and the keyboard keeps its
   await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
   await focused(comment(ann, 'at noon?'));
   await ann.page.getByText('Anybody on this server can read your comment').waitFor();
-  await world.pictured(ann, 'tribes-comment');
+  await fixture.screenshot(ann, 'tribes-comment');
   await chooses(ann, comment(ann, 'at noon?'), 'Remind me');
   await button(sheet(ann), 'Remind').click();
   await until(1, async () => (await ann.call('Reminders.List', {})).reminders?.length);
@@ -396,9 +396,9 @@ story('a notice and a reminder lead to their comment, and the keyboard keeps its
   assert.equal(new URL(ann.page.url()).hash, `#/t/${conversation_id}/albums`);
 });
 
-story('a visitor reads a public poll, and a hidden tribe is in no list', async (world) => {
-  const [ann, bob] = await Promise.all([world.reader('Ann'), world.person('Bob')]);
-  const conversation_id = await world.tribe({ name: `Shelter ${world.number}`, visibility: 'PUBLIC' }, ann);
+browserTest('a visitor reads a public poll, and a hidden tribe is in no list', async (fixture) => {
+  const [ann, bob] = await Promise.all([fixture.apiUser('Ann'), fixture.person('Bob')]);
+  const conversation_id = await fixture.tribe({ name: `Shelter ${fixture.number}`, visibility: 'PUBLIC' }, ann);
   const { seq } = await ann.call('Polls.Create', {
     request_id: 'poll',
     conversation_id,
@@ -410,7 +410,7 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   await goes(bob, `#/t/${conversation_id}`);
   await post(bob, 'When?').getByText('1 vote').waitFor();
   await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: true }).waitFor();
-  await world.pictured(bob, 'tribes-visited-poll');
+  await fixture.screenshot(bob, 'tribes-visited-poll');
 
   await button(bob, 'Join').click();
   await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: false }).waitFor();
@@ -423,7 +423,7 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   await marked.waitFor();
   await visits(bob, 'Settings');
   await bob.page.getByRole('switch', { name: 'Hide it from my lists' }).check();
-  await world.pictured(bob, 'tribes-hide');
+  await fixture.screenshot(bob, 'tribes-hide');
   await gone(marked);
   for (const [list, nothing] of [
     ['activity', 'Nothing new'],
@@ -435,8 +435,8 @@ story('a visitor reads a public poll, and a hidden tribe is in no list', async (
   assert.equal(await bob.page.getByText('Shelter').count(), 0);
 });
 
-story('tribes: an announcement is there for members at once', async (world) => {
-  const ann = await world.person('Ann');
+browserTest('tribes: an announcement is there for members at once', async (fixture) => {
+  const ann = await fixture.person('Ann');
   const { conversation_id } = await ann.call('Tribes.Create', {
     request_id: 'announces',
     name: 'Criers',
@@ -453,12 +453,12 @@ story('tribes: an announcement is there for members at once', async (world) => {
   }, conversation_id);
   await ann.page.getByRole('button', { name: 'Edit tribe' }).click();
   await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Open again');
-  await world.pictured(ann, 'tribe-announcing');
+  await fixture.screenshot(ann, 'tribe-announcing');
   await ann.page.getByRole('button', { name: 'Save' }).click();
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
   await ann.page.evaluate((id) => {
     location.hash = `#/t/${id}`;
   }, conversation_id);
   await ann.page.getByText('Open again').first().waitFor();
-  await world.pictured(ann, 'tribe-announcement');
+  await fixture.screenshot(ann, 'tribe-announcement');
 });

@@ -4,9 +4,9 @@
 import { afterEach, JSONClient, ProtobufClient, transport } from '#environment';
 import * as assert from './assert.mjs';
 import { decodeCard, decodeEvent, decodeReply, encodeRequest } from './schema.mjs';
-import { order } from './control.mjs';
+import { controlRequest } from './control.mjs';
 
-export { order };
+export { controlRequest };
 
 // waitTimeout is how long a test waits for something that should happen, in ms.
 const waitTimeout = 40_000;
@@ -52,8 +52,8 @@ export const dialects = [
 
 // people returns new users, on the shared server or on another one.
 export async function people(tenant, names, at = undefined) {
-  const { users } = await order('users', { tenant, names });
-  const endpoint = at ?? (await order('link'));
+  const { users } = await controlRequest('users', { tenant, names });
+  const endpoint = at ?? (await controlRequest('link'));
   return users.map((id) => new Person(id, tenant, endpoint));
 }
 
@@ -63,7 +63,7 @@ export class Person {
   }
 
   async token(device, life = 0) {
-    const { token } = await order('token', {
+    const { token } = await controlRequest('token', {
       server: this.endpoint.server,
       tenant: this.tenant,
       user: this.id,

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isAbout, isText, order, people, text, textsOf } from './helpers.mjs';
+import { dialects, isAbout, isText, controlRequest, people, text, textsOf } from './helpers.mjs';
 
 const flood = 400; // messages of each sender
 const inFlight = 4;
@@ -13,7 +13,7 @@ for (const [seed, dialect] of dialects.entries()) {
     const [ann, bob] = await people('plain', ['ann', 'bob']);
     const conversation_id = await ann.direct(bob);
     const log = `c:${conversation_id}`;
-    const links = await Promise.all([1, 2, 3].map(() => order('link')));
+    const links = await Promise.all([1, 2, 3].map(() => controlRequest('link')));
     const hers = await ann.device('phone', dialect, { websocket: links[0].websocket });
     const his = await bob.device('phone', dialect, { websocket: links[1].websocket });
     const away = await bob.device('away', dialect, { websocket: links[2].websocket });
@@ -22,11 +22,11 @@ for (const [seed, dialect] of dialects.entries()) {
     const first = await ann.say(conversation_id, 'first');
     await Promise.all(all.map((d) => d.reaches(log, first)));
 
-    await order('refuse', { link: links[2].link, on: true });
-    await order('cut', { link: links[2].link, how: 'rst' });
+    await controlRequest('refuse', { link: links[2].link, on: true });
+    await controlRequest('cut', { link: links[2].link, how: 'rst' });
     for (const { link } of links.slice(0, 2)) {
-      await order('breaking', { link, on: true, seed: seed * 100 });
-      await order('cut', { link, how: 'fin' });
+      await controlRequest('breaking', { link, on: true, seed: seed * 100 });
+      await controlRequest('cut', { link, how: 'fin' });
     }
     const acks = new Map();
     const send = async (device, worker) => {
@@ -42,8 +42,8 @@ for (const [seed, dialect] of dialects.entries()) {
     };
     await Promise.all([hers, his].flatMap((d) => [0, 1, 2, 3].map((w) => send(d, w))));
     for (const { link } of links) {
-      await order('breaking', { link, on: false });
-      await order('refuse', { link, on: false });
+      await controlRequest('breaking', { link, on: false });
+      await controlRequest('refuse', { link, on: false });
     }
 
     const last = await ann.say(conversation_id, 'last');
@@ -63,13 +63,13 @@ for (const [seed, dialect] of dialects.entries()) {
     const [ann, bob, cat] = await people('plain', ['ann', 'bob', 'cat']);
     const quiet = [await ann.direct(bob)];
     for (let i = 0; i < 30; i++) quiet.push(await ann.group({ request_id: `group ${i}` }, bob));
-    const line = await order('link');
+    const line = await controlRequest('link');
     const away = await bob.device('away', dialect, { websocket: line.websocket });
     await away.connected();
     for (const id of quiet) assert.ok(away.channels.get(`c:${id}`)?.open, `${id} has no position`);
 
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
     const talking = quiet.slice(0, 3);
     const begun = await cat.direct(bob);
     const last = new Map([[begun, await cat.say(begun, 'new')]]);
@@ -77,7 +77,7 @@ for (const [seed, dialect] of dialects.entries()) {
       await ann.say(id, 'one');
       last.set(id, await ann.say(id, 'two'));
     }
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
     for (const [id, seq] of last) await away.reaches(`c:${id}`, seq);
     for (const id of talking) {
       assert.equal(textsOf(away.messages(id)), 'one two');
@@ -90,14 +90,14 @@ for (const [seed, dialect] of dialects.entries()) {
     const [ann, bob, cat] = await people('plain', ['ann', 'bob', 'cat']);
     const conversation_id = await ann.group({ history_hidden: true }, bob);
     const log = `c:${conversation_id}`;
-    const line = await order('link');
+    const line = await controlRequest('link');
     const there = await bob.device('there', dialect);
     const away = await bob.device('away', dialect, { websocket: line.websocket });
     await Promise.all([there.connected(), away.connected()]);
     const both = await ann.say(conversation_id, 'both');
     await Promise.all([there.reaches(log, both), away.reaches(log, both)]);
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
 
     await bob.post('Groups.Leave', { conversation_id });
     const left = await there.hears(log, 'that bob left', isAbout('MemberLeft', bob));
@@ -105,7 +105,7 @@ for (const [seed, dialect] of dialects.entries()) {
     await ann.say(conversation_id, 'secret');
     await bob.post('Groups.Join', { conversation_id });
     const last = await ann.say(conversation_id, 'together');
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
     await Promise.all([there.reaches(log, last), away.reaches(log, last)]);
     const holes = away.channels.get(log).events.filter((e) => e.type === 'Hole');
     assert.deepEqual(
@@ -129,8 +129,8 @@ for (const [seed, dialect] of dialects.entries()) {
 
 // In a new store the users are the same, but conversations have different ids.
 test('a client of an earlier store is not recovered', async () => {
-  const server = await order('start');
-  const line = { ...(await order('link', { server: server.server })), server: server.server };
+  const server = await controlRequest('start');
+  const line = { ...(await controlRequest('link', { server: server.server })), server: server.server };
   const [ann, bob] = await people('plain', ['ann', 'bob'], line);
   const earlier = await ann.direct(bob);
   const devices = await Promise.all(dialects.map((d, i) => bob.device(`phone-${i}`, d)));
@@ -138,12 +138,12 @@ test('a client of an earlier store is not recovered', async () => {
   const old = await ann.say(earlier, 'old');
   await Promise.all(devices.map((d) => d.reaches(`c:${earlier}`, old)));
 
-  await order('refuse', { link: line.link, on: true });
-  await order('restart', { server: server.server, on: true });
+  await controlRequest('refuse', { link: line.link, on: true });
+  await controlRequest('restart', { server: server.server, on: true });
   const conversation_id = await ann.direct(bob);
   assert.notEqual(conversation_id, earlier);
   for (let i = 0; i < 9; i++) await ann.group({ request_id: `g${i}` }, bob);
-  await order('refuse', { link: line.link, on: false });
+  await controlRequest('refuse', { link: line.link, on: false });
   for (const d of devices) {
     await d.connected(2);
     const [before, now] = d.channels.get(bob.own).stands;
@@ -156,7 +156,7 @@ test('a client of an earlier store is not recovered', async () => {
 });
 
 test('a client goes on after a kill and after a shutdown', async () => {
-  const server = { ...(await order('start')) };
+  const server = { ...(await controlRequest('start')) };
   const [ann, bob] = await people('plain', ['ann', 'bob'], server);
   const conversation_id = await ann.direct(bob);
   const log = `c:${conversation_id}`;
@@ -165,10 +165,10 @@ test('a client goes on after a kill and after a shutdown', async () => {
   const before = await ann.say(conversation_id, 'before');
   await Promise.all(devices.map((d) => d.reaches(log, before)));
 
-  await order('restart', { server: server.server, how: 'rst' });
+  await controlRequest('restart', { server: server.server, how: 'rst' });
   const killed = await ann.say(conversation_id, 'after the kill');
   await Promise.all(devices.map((d) => d.reaches(log, killed)));
-  await order('restart', { server: server.server });
+  await controlRequest('restart', { server: server.server });
   const stopped = await ann.say(conversation_id, 'after the shutdown');
   for (const d of devices) {
     await d.endsWith(3001);

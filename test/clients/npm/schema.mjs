@@ -1,11 +1,11 @@
 // The messages of kith.v1, read from the same .proto files as the server's code.
 
 import { locate, protobuf } from '#environment';
-import { order } from './control.mjs';
+import { controlRequest } from './control.mjs';
 
 const root = new protobuf.Root();
 root.resolvePath = (_, target) => locate(target);
-await root.load((await order('contract')).files, { keepCase: true });
+await root.load((await controlRequest('contract')).files, { keepCase: true });
 
 // events maps the numbers of the (event) option to the types of event bodies.
 const events = new Map();

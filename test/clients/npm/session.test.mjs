@@ -2,7 +2,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, order, people } from './helpers.mjs';
+import { dialects, controlRequest, people } from './helpers.mjs';
 
 for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
   test(`a refreshed token keeps the connection (${dialect.name})`, async () => {
@@ -93,15 +93,15 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const [ann, bob] = await people('brief', ['ann', 'bob']);
     const conversation_id = await ann.direct(bob);
     const log = `c:${conversation_id}`;
-    const line = await order('link');
+    const line = await controlRequest('link');
     const phone = await ann.device('phone', dialect, { websocket: line.websocket, maxServerPingDelay: 1000 });
     await phone.connected();
     await phone.reaches(log, await bob.say(conversation_id, 'before'));
-    await order('pause', { link: line.link, on: true });
+    await controlRequest('pause', { link: line.link, on: true });
     const missed = await bob.say(conversation_id, 'into the void');
     const noPing = 2; // the SDK's own code
     await phone.endsWith(noPing);
-    await order('pause', { link: line.link, on: false });
+    await controlRequest('pause', { link: line.link, on: false });
     await phone.reaches(log, missed);
   });
 }

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isText, order, people, text } from './helpers.mjs';
+import { dialects, isText, controlRequest, people, text } from './helpers.mjs';
 
 const isSignal = (type, by, channel) => (s) => s.type === type && s.by === by.id && s.channel === channel;
 
@@ -47,17 +47,17 @@ for (const dialect of dialects) {
     const cards = his.follow(ann);
     const says = (n) => his.until(`${n} cards`, () => cards.length >= n);
     await says(1);
-    const line = await order('link');
+    const line = await controlRequest('link');
     const hers = await ann.device('phone', dialect, { websocket: line.websocket });
     await hers.connected();
     await says(2);
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
     await hers.connected(2);
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'fin' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'fin' });
     await says(3);
     assert.ok(cards[2].presence.last_seen > 0);
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
     await says(4);
     assert.deepEqual(
       cards.map((c) => Boolean(c.presence.online)),

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, order, people } from './helpers.mjs';
+import { dialects, controlRequest, people } from './helpers.mjs';
 
 // pages reads all pages. between is called after the first one.
 async function pages(device, req, between = async () => {}) {
@@ -35,7 +35,7 @@ for (const dialect of dialects) {
     for (const id of [direct, ...Object.values(g)]) first[id] = await ann.say(id, 'first');
     await cat.say(quiet, 'first');
 
-    const line = await order('link');
+    const line = await controlRequest('link');
     const desktop = await bob.device('desktop', dialect);
     const away = await bob.device('away', dialect, { websocket: line.websocket });
     await Promise.all([desktop, away].map((d) => d.connected()));
@@ -47,8 +47,8 @@ for (const dialect of dialects) {
     );
     for (const d of before.dialogs) assert.equal(d.dialog.state.unread, 1);
     assert.deepEqual((await pages(away, { token: before.token })).dialogs, []);
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
 
     const said = {};
     for (let i = 0; i < 50; i++) said.busy = await ann.say(g.busy, `${i}`);
@@ -62,7 +62,7 @@ for (const dialect of dialects) {
     await desktop.hears(bob.own, 'that bob joined', isOf('DialogJoined', g.joined));
     await desktop.hears(bob.own, 'what is hidden', isOf('MessagesHidden', g.hidden));
 
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
     await away.connected(2);
     const atHTTP = await bob.post('Dialogs.Sync', { token: before.token, limit: 2 });
     const onSocket = await away.call('Dialogs.Sync', { token: before.token, limit: 2 });
@@ -107,11 +107,11 @@ for (const dialect of dialects) {
     const [ann, bob] = await people('plain', ['ann', 'bob']);
     const conversation_id = await ann.direct(bob);
     await ann.say(conversation_id, 'hello');
-    const server = await order('start');
+    const server = await controlRequest('start');
     const [stranger] = await people(
       'plain',
       ['ann'],
-      await order('link', { server: server.server }).then((l) => ({ ...l, ...server })),
+      await controlRequest('link', { server: server.server }).then((l) => ({ ...l, ...server })),
     );
     const { token } = await stranger.post('Dialogs.Sync');
     const his = await bob.device('phone', dialect);

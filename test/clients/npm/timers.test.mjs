@@ -3,14 +3,14 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isText, order, people, text, textsOf } from './helpers.mjs';
+import { dialects, isText, controlRequest, people, text, textsOf } from './helpers.mjs';
 
 for (const dialect of dialects) {
   test(`a message deletes itself while a device is off (${dialect.name})`, async () => {
     const [ann, bob] = await people('brief', ['ann', 'bob']);
     const conversation_id = await ann.direct(bob);
     const log = `c:${conversation_id}`;
-    const line = await order('link');
+    const line = await controlRequest('link');
     const hers = await ann.device('phone', dialect);
     const there = await bob.device('there', dialect);
     const away = await bob.device('away', dialect, { websocket: line.websocket });
@@ -18,8 +18,8 @@ for (const dialect of dialects) {
     const good = await ann.say(conversation_id, 'for good');
     await Promise.all([there, away].map((d) => d.reaches(log, good)));
     const { token } = await away.call('Dialogs.Sync');
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
 
     await hers.call('Timers.SetAutoDelete', { conversation_id, seconds: 1 });
     const { seq } = await hers.call('Messages.Send', { conversation_id, content: text('for a moment') });
@@ -31,7 +31,7 @@ for (const dialect of dialects) {
     await there.reaches(log, after);
     assert.equal(textsOf(await bob.history(conversation_id).then(sent)), 'for good and after');
 
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
     await away.connected(2);
     await away.hears(log, 'that something is gone', (e) => e.type === 'MessagesExpired');
     await away.hears(log, 'what is alive', isText('and after'));
@@ -49,8 +49,8 @@ for (const dialect of dialects) {
   });
 
   test(`a scheduled message is sent once, though the server is killed before (${dialect.name})`, async () => {
-    const server = await order('start');
-    const line = { ...(await order('link', { server: server.server })), server: server.server };
+    const server = await controlRequest('start');
+    const line = { ...(await controlRequest('link', { server: server.server })), server: server.server };
     const [ann, bob] = await people('plain', ['ann', 'bob'], line);
     const conversation_id = await ann.direct(bob);
     const log = `c:${conversation_id}`;
@@ -62,7 +62,7 @@ for (const dialect of dialects) {
     const { id: never } = await hers.call('Timers.Schedule', { conversation_id, content: text('never'), at });
     await hers.call('Timers.CancelScheduled', { conversation_id, id: never });
     await ann.say(conversation_id, 'now');
-    await order('restart', { server: server.server, how: 'rst' });
+    await controlRequest('restart', { server: server.server, how: 'rst' });
     const later = await his.hears(log, 'what was scheduled', isText('later'));
     assert.ok(later.at >= at && later.by === ann.id);
     await hers.hears(log, 'what ann scheduled', isText('later'));

@@ -4,7 +4,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isAbout, isText, order, people, text } from './helpers.mjs';
+import { dialects, isAbout, isText, controlRequest, people, text } from './helpers.mjs';
 
 const crowd = ['ann', 'bob', 'cat', 'dan', 'eli', 'fay', 'gus']; // more than five
 const flood = 300; // messages
@@ -26,7 +26,7 @@ for (const [seed, dialect] of dialects.entries()) {
     const conversation_id = await ann.group({}, ...others);
     const log = `c:${conversation_id}`;
     assert.equal((await gus.post('Groups.Get', { conversation_id })).large, true);
-    const line = await order('link');
+    const line = await controlRequest('link');
     const hers = await ann.device('phone', dialect);
     const his = await gus.device('phone', dialect, { websocket: line.websocket });
     const idle = await gus.device('idle', dialect);
@@ -37,10 +37,10 @@ for (const [seed, dialect] of dialects.entries()) {
     const first = await ann.say(conversation_id, 'first');
     await his.reaches(log, first);
 
-    await order('breaking', { link: line.link, on: true, seed: 1000 + seed });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('breaking', { link: line.link, on: true, seed: 1000 + seed });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
     await write(hers, conversation_id, 0, flood);
-    await order('breaking', { link: line.link, on: false });
+    await controlRequest('breaking', { link: line.link, on: false });
     const last = await ann.say(conversation_id, 'last');
     await his.reaches(log, last);
     const history = await gus.history(conversation_id);
@@ -58,7 +58,7 @@ for (const [seed, dialect] of dialects.entries()) {
     const [ann, bob, cat, ...others] = await people('packed', crowd);
     const conversation_id = await ann.group({}, bob, cat);
     const log = `c:${conversation_id}`;
-    const line = await order('link');
+    const line = await controlRequest('link');
     const hers = await ann.device('phone', dialect);
     const [there, away] = [
       await bob.device('there', dialect),
@@ -73,15 +73,15 @@ for (const [seed, dialect] of dialects.entries()) {
     };
     await Promise.all([write(hers, conversation_id, 0, flood), grow()]);
     assert.equal((await bob.post('Groups.Get', { conversation_id })).large, true);
-    await order('refuse', { link: line.link, on: true });
-    await order('cut', { link: line.link, how: 'rst' });
+    await controlRequest('refuse', { link: line.link, on: true });
+    await controlRequest('cut', { link: line.link, how: 'rst' });
     const shrink = async () => {
       for (const p of others) await p.post('Groups.Leave', { conversation_id });
     };
     await write(hers, conversation_id, flood, 2 * flood);
     await Promise.all([write(hers, conversation_id, 2 * flood, 3 * flood), shrink()]);
     assert.ok(!(await bob.post('Groups.Get', { conversation_id })).large);
-    await order('refuse', { link: line.link, on: false });
+    await controlRequest('refuse', { link: line.link, on: false });
 
     const last = await ann.say(conversation_id, 'last');
     await Promise.all([there, away].map((d) => d.reaches(log, last)));

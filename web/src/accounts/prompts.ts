@@ -2,18 +2,18 @@
 // unusual sign-in, a reset of their second password, a new number that waits, an anchor that was replaced,
 // a new second password, somebody who takes the account back.
 
-import { installation, knock, renews, shelf } from '../api/http.ts';
-import { call, Refused } from '../api/socket.ts';
+import { installation, httpCall, canRefreshToken, sharedStorage } from '../api/http.ts';
+import { call, ApiError } from '../api/socket.ts';
 import type { CredentialItem, FormerCredentialItem, UnusualSignIn } from '../api/types.gen.ts';
 import { closeSheet } from '../ui/sheet.tsx';
-import { go, toSettings } from '../route.ts';
-import { moment, t } from '../i18n/all.ts';
-import { add, confirmed, stopNewNumber } from './credentials.ts';
-import { linkIn, newcomer, own, takenBack } from './state.ts';
+import { navigate, toSettings } from '../route.ts';
+import { formatDateTime, t } from '../i18n/all.ts';
+import { add, withReauthentication, stopNewNumber } from './credentials.ts';
+import { parseLinkTicket, signUpRoute, ownCredentials, reclaimedRoute } from './state.ts';
 import { fromProvider } from './proofs.ts';
-import { failed, inSheet } from './step.tsx';
-import { sayTakenBack, stopWith, takeBack, takeBackWith, waitsForTakeBack } from './reclaim.ts';
-import { say } from './strings.ts';
+import { showFailure, showStepInSheet } from './step.tsx';
+import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';
+import { strings } from './strings.ts';
 
 /** said has the warnings of this visit. One that was closed without an answer comes again at the next. */
 const said = new Set<unknown>();
@@ -22,29 +22,29 @@ const news = (about: unknown) => about && !said.has(about) && said.add(about);
 /** accepted is where this device keeps the time of a change that was the person's own. No other device can answer for it. */
 const accepted = 'kith-own-changes';
 
-export function attend() {
-  const [returned, link] = [fromProvider(), linkIn(location.hash)];
-  if (returned?.method === 'SignIn.Finish') takeBackWith({ proof: returned.proof }).catch(failed);
-  else if (returned?.method === 'Credentials.StopReclaim') stopWith(returned.proof).catch(failed);
-  else if (returned) knock(returned.method, { proof: returned.proof, installation: installation() }).catch(failed);
-  else if (link) approve(link).catch(failed);
-  else if (location.hash.startsWith(newcomer)) askName().catch(failed);
-  else if (location.hash === takenBack) {
+export function showAccountPrompts() {
+  const [returned, link] = [fromProvider(), parseLinkTicket(location.hash)];
+  if (returned?.method === 'SignIn.Finish') reclaimWith({ proof: returned.proof }).catch(showFailure);
+  else if (returned?.method === 'Credentials.StopReclaim') cancelReclaimWith(returned.proof).catch(showFailure);
+  else if (returned) httpCall(returned.method, { proof: returned.proof, installation: installation() }).catch(showFailure);
+  else if (link) approve(link).catch(showFailure);
+  else if (location.hash.startsWith(signUpRoute)) askName().catch(showFailure);
+  else if (location.hash === reclaimedRoute) {
     location.replace(toSettings('security'));
-    if (shelf[takenBack]) sayTakenBack().catch(failed); // Otherwise a link has only claimed it.
-    delete shelf[takenBack];
+    if (sharedStorage[reclaimedRoute]) showReclaimStatus().catch(showFailure); // Otherwise a link has only claimed it.
+    delete sharedStorage[reclaimedRoute];
   } else
     void call('Credentials.List', {}).then(
       ({ unusual = [], former, anchor, reclaim, reset_at, new_number }) => {
         // What the device has kept may be settled.
         if (reclaim) {
           // To answer any other warning would not stop it.
-          if (!reclaim.here && news(reclaim.at)) waitsForTakeBack(reclaim, anchor!);
+          if (!reclaim.here && news(reclaim.at)) showPendingReclaim(reclaim, anchor!);
           return;
         }
         const stranger = unusual.find((u) => news(`${u.entry!.at} ${u.reminder}`));
         if (stranger) warn(stranger);
-        else if (former?.warn && shelf[accepted] !== `${former.left_at}` && news(former.left_at))
+        else if (former?.warn && sharedStorage[accepted] !== `${former.left_at}` && news(former.left_at))
           warnOfFormer(former, anchor!);
         else if (news(reset_at)) warnOfReset(reset_at!);
         else if (news(new_number?.added_at)) warnOfNumber(new_number!);
@@ -54,21 +54,21 @@ export function attend() {
 }
 
 async function askName() {
-  location.replace(`#${location.hash.slice(newcomer.length) || '/'}`);
+  location.replace(`#${location.hash.slice(signUpRoute.length) || '/'}`);
   const save = async (first_name: string, username?: string) => {
     await call('Profiles.Change', { first_name });
     if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
     closeSheet();
   };
   const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // They have signed up with a username.
-  inSheet({
-    title: say.welcome,
-    says: named ? '' : say.welcomeSays,
+  showStepInSheet({
+    title: strings.welcome,
+    says: named ? '' : strings.welcomeSays,
     fields: named
-      ? [[say.yourName, 'text']]
+      ? [[strings.yourName, 'text']]
       : [
-          [say.yourName, 'text'],
-          [say.usernameIfWanted, 'optional'],
+          [strings.yourName, 'text'],
+          [strings.usernameIfWanted, 'optional'],
         ],
     main: [t.continue, save],
   });
@@ -76,19 +76,19 @@ async function askName() {
 
 async function approve(link: string) {
   location.replace(toSettings('devices'));
-  const { challenge, device, network, city, nearby } = await knock('Credentials.ShowLink', { link });
+  const { challenge, device, network, city, nearby } = await httpCall('Credentials.ShowLink', { link });
   const yes = () => add({ proof: { challenge } });
   // Any site can send somebody to this address, and make them click where the button will be. It cannot read this number.
   const number = String(100 + (crypto.getRandomValues(new Uint32Array(1))[0]! % 900));
   const sure = (typed: string) => {
-    if (typed !== number) throw new Refused('invalid', say.notThatNumber);
-    return renews() ? yes() : confirmed(yes);
+    if (typed !== number) throw new ApiError('invalid', strings.notThatNumber);
+    return canRefreshToken() ? yes() : withReauthentication(yes);
   };
-  inSheet({
-    title: say.approve,
-    says: `${[device, nearby ? say.sameNetwork : say.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${say.approveSays}\n\n${say.typeNumber(number)}`,
-    fields: [[say.theNumber, 'digits']],
-    main: [say.signItIn, sure],
+  showStepInSheet({
+    title: strings.approve,
+    says: `${[device, nearby ? strings.sameNetwork : strings.otherNetwork(city ?? network ?? '')].filter(Boolean).join(' · ')}\n\n${strings.approveSays}\n\n${strings.typeNumber(number)}`,
+    fields: [[strings.theNumber, 'digits']],
+    main: [strings.signItIn, sure],
     others: [[t.cancel, closeSheet]],
   });
 }
@@ -96,47 +96,47 @@ async function approve(link: string) {
 function warn({ device_id, entry = {}, reminder }: UnusualSignIn) {
   const end = async () => {
     await call('Credentials.Recognize', { device_id, stranger: true });
-    const { anchor } = own.value;
-    go(toSettings('security'));
-    inSheet({
-      title: say.strangerOut,
-      says: say.strangerOutSays(say.ways[entry.method as 'MAIL']),
-      others: [[t.understood, closeSheet], anchor && [say.takeBack, () => takeBack(anchor), 'plain']],
+    const { anchor } = ownCredentials.value;
+    navigate(toSettings('security'));
+    showStepInSheet({
+      title: strings.strangerOut,
+      says: strings.strangerOutSays(strings.ways[entry.method as 'MAIL']),
+      others: [[t.understood, closeSheet], anchor && [strings.takeBack, () => reclaimAccount(anchor), 'plain']],
     });
   };
-  inSheet({
-    title: say.wasItYou,
-    says: `${reminder ? say.reminderSays : say.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, moment(entry.at!)].filter(Boolean).join(' · ')}`,
-    main: [say.notMe, end, 'bad'],
-    others: [[say.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
+  showStepInSheet({
+    title: strings.wasItYou,
+    says: `${reminder ? strings.reminderSays : strings.wasItYouSays}\n\n${[entry.detail, entry.city ?? entry.network, formatDateTime(entry.at!)].filter(Boolean).join(' · ')}`,
+    main: [strings.notMe, end, 'bad'],
+    others: [[strings.itWasMe, () => call('Credentials.Recognize', { device_id }).then(closeSheet)]],
   });
 }
 
 function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem, anchor: CredentialItem) {
   const accept = () => {
-    shelf[accepted] = `${left_at}`;
+    sharedStorage[accepted] = `${left_at}`;
     closeSheet();
   };
-  inSheet({
-    title: say.wasItYou,
-    says: (second_password ? say.lockWarning : say.formerWarning)(anchor.label!, moment(left_at!), moment(until!)),
-    main: [say.takeBack, () => takeBack(anchor), 'bad'],
-    others: [[say.itWasMe, accept]],
+  showStepInSheet({
+    title: strings.wasItYou,
+    says: (second_password ? strings.lockWarning : strings.formerWarning)(anchor.label!, formatDateTime(left_at!), formatDateTime(until!)),
+    main: [strings.takeBack, () => reclaimAccount(anchor), 'bad'],
+    others: [[strings.itWasMe, accept]],
   });
 }
 
 const warnOfReset = (at: number) =>
-  inSheet({
-    title: say.resetBegun,
-    says: say.resetWarning(moment(at)),
-    main: [say.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'],
-    others: [[say.itWasMe, closeSheet]],
+  showStepInSheet({
+    title: strings.resetBegun,
+    says: strings.resetWarning(formatDateTime(at)),
+    main: [strings.stopReset, () => call('Credentials.SetReset', {}).then(closeSheet), 'bad'],
+    others: [[strings.itWasMe, closeSheet]],
   });
 
 const warnOfNumber = ({ label, added_at }: CredentialItem) =>
-  inSheet({
-    title: say.numberChanges,
-    says: say.numberChangesSays(label!, moment(added_at!)),
-    main: [say.stopChange, stopNewNumber, 'bad'],
-    others: [[say.itWasMe, closeSheet]],
+  showStepInSheet({
+    title: strings.numberChanges,
+    says: strings.numberChangesSays(label!, formatDateTime(added_at!)),
+    main: [strings.stopChange, stopNewNumber, 'bad'],
+    others: [[strings.itWasMe, closeSheet]],
   });

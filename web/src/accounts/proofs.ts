@@ -1,87 +1,87 @@
 // Each way to show who one is ends in a Proof, whether it is for signing in or for a change.
 
 import { signal } from '@preact/signals';
-import { installation, knock } from '../api/http.ts';
-import { Refused } from '../api/socket.ts';
+import { installation, httpCall } from '../api/http.ts';
+import { ApiError } from '../api/socket.ts';
 import type { FinishSignInRequest, Proof, SignInMethodsResponse } from '../api/types.gen.ts';
 import { language, t } from '../i18n/all.ts';
-import type { Show, Step } from './step.tsx';
-import { say } from './strings.ts';
+import type { ShowStep, Step } from './step.tsx';
+import { strings } from './strings.ts';
 
-/** ways is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
-export const ways = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);
+/** signInMethods is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
+export const signInMethods = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);
 
-export const askWays = () =>
-  knock('SignIn.Methods', {}).then(
+export const fetchSignInMethods = () =>
+  httpCall('SignIn.Methods', {}).then(
     (w) => {
-      ways.value = w;
+      signInMethods.value = w;
     },
     (no: { code: string }) => {
-      if (!ways.value?.url) ways.value = { offline: no.code === 'lost' };
+      if (!signInMethods.value?.url) signInMethods.value = { offline: no.code === 'lost' };
     },
   );
 
 /** Passkeys and providers know the server by one address. */
-const home = () => ways.value?.url === location.origin;
-export const providers = () => (home() && ways.value?.providers) || [];
+const home = () => signInMethods.value?.url === location.origin;
+export const providers = () => (home() && signInMethods.value?.providers) || [];
 export const hasPasskeys = () =>
-  Boolean(home() && ways.value?.passkeys && globalThis.PublicKeyCredential?.parseRequestOptionsFromJSON);
+  Boolean(home() && signInMethods.value?.passkeys && globalThis.PublicKeyCredential?.parseRequestOptionsFromJSON);
 
-export type Use = (proof: Proof) => unknown;
+export type ProofHandler = (proof: Proof) => unknown;
 
 /** byCode sends a code, and asks for it. */
 export async function byCode(
-  show: Show,
+  show: ShowStep,
   to: string,
-  use: Use,
+  use: ProofHandler,
   others: Step['others'] = [],
   how: { call?: boolean; ticket?: string } = {},
 ) {
-  const { challenge, caller, long_code } = await knock('SignIn.SendCode', {
+  const { challenge, caller, long_code } = await httpCall('SignIn.SendCode', {
     installation: installation(),
     to,
     ...how,
     language: language.value,
   });
-  const { codes, call: calls } = ways.value ?? {};
+  const { codes, call: calls } = signInMethods.value ?? {};
   show({
-    title: say.enterCode,
-    says: caller ? say.weCall(to, caller) : (long_code ? say.longCodeSent : say.codeSent)(to),
-    fields: [long_code ? [say.longCode, 'longCode'] : [say.code, 'code']],
+    title: strings.enterCode,
+    says: caller ? strings.weCall(to, caller) : (long_code ? strings.longCodeSent : strings.codeSent)(to),
+    fields: [long_code ? [strings.longCode, 'longCode'] : [strings.code, 'code']],
     main: [t.continue, (answer) => use({ challenge, answer })],
     others: [
-      codes && [say.showCodes, () => window.open(codes), 'plain'],
-      !long_code && [say.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
+      codes && [strings.showCodes, () => window.open(codes), 'plain'],
+      !long_code && [strings.sendAgain, () => byCode(show, to, use, others, { ticket: how.ticket }), 'plain'],
       calls &&
         !caller &&
         !long_code &&
-        !to.includes('@') && [say.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
+        !to.includes('@') && [strings.callMe, () => byCode(show, to, use, others, { call: true }), 'plain'],
       ...others,
     ],
   });
 }
 
-/** only returns what was typed if it is of a kind. The server takes both, and would change the other one. */
-export function only(kind: 'MAIL' | 'PHONE', typed: string) {
+/** requireKind returns what was typed if it is of a kind. The server takes both, and would change the other one. */
+export function requireKind(kind: 'MAIL' | 'PHONE', typed: string) {
   if (!{ MAIL: /.@.+\../, PHONE: /^\+[\d ().-]+$/ }[kind].test(typed))
-    throw new Refused('invalid', say.enterOnly[kind]);
+    throw new ApiError('invalid', strings.enterOnly[kind]);
   return typed;
 }
 
 /** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
-export function byKnownAddress(show: Show, label: string, use: Use, others?: Step['others'], ticket?: string) {
+export function byKnownAddress(show: ShowStep, label: string, use: ProofHandler, others?: Step['others'], ticket?: string) {
   const kind = label.includes('@') ? 'MAIL' : 'PHONE';
   show({
-    title: say.codeTo(label),
-    says: say.typeItWhole,
-    fields: [[say.ways[kind], kind]],
-    main: [say.sendCode, (to) => byCode(show, only(kind, to), use, others, { ticket })],
+    title: strings.codeTo(label),
+    says: strings.typeItWhole,
+    fields: [[strings.ways[kind], kind]],
+    main: [strings.sendCode, (to) => byCode(show, requireKind(kind, to), use, others, { ticket })],
     others,
   });
 }
 
 export async function byPasskey(): Promise<Proof> {
-  const { challenge, options } = await knock('SignIn.UsePasskey', { installation: installation() });
+  const { challenge, options } = await httpCall('SignIn.UsePasskey', { installation: installation() });
   return {
     challenge,
     answer: JSON.stringify(
@@ -93,7 +93,7 @@ export async function byPasskey(): Promise<Proof> {
 }
 
 export async function newPasskey(name: string): Promise<Proof> {
-  const { challenge, options } = await knock('Credentials.NewPasskey', { name });
+  const { challenge, options } = await httpCall('Credentials.NewPasskey', { name });
   return {
     challenge,
     answer: JSON.stringify(
@@ -106,17 +106,17 @@ export async function newPasskey(name: string): Promise<Proof> {
 
 const away = 'kith-provider';
 /** On a device that is signed in, SignIn.Finish takes the account back. */
-export type Errand = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopReclaim';
+export type ProviderAction = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopReclaim';
 
 /** toProvider leaves the page. fromProvider goes on when the person is back. */
-export async function toProvider(provider: string | undefined, method: Errand, choice?: FinishSignInRequest) {
-  const { challenge, url } = await knock('SignIn.UseProvider', { installation: installation(), provider });
+export async function toProvider(provider: string | undefined, method: ProviderAction, choice?: FinishSignInRequest) {
+  const { challenge, url } = await httpCall('SignIn.UseProvider', { installation: installation(), provider });
   sessionStorage.setItem(away, JSON.stringify({ challenge, method, provider, choice, back: location.hash }));
   location.assign(url!);
 }
 
 export function fromProvider():
-  | { method: Errand; proof: Proof; provider?: string; choice?: FinishSignInRequest }
+  | { method: ProviderAction; proof: Proof; provider?: string; choice?: FinishSignInRequest }
   | undefined {
   if (!location.search.includes('state=')) return undefined;
   const answer = location.href;

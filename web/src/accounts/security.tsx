@@ -2,67 +2,67 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Rows } from '../ui/rows.tsx';
-import { brief, moment } from '../i18n/all.ts';
-import { changeNumber, confirmed, remove, set, stopNewNumber, type Way } from './credentials.ts';
-import { own } from './state.ts';
-import { askWays, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
-import { failed } from './step.tsx';
-import { nameOf, stopTakeBack, takeBack } from './reclaim.ts';
-import { say } from './strings.ts';
+import { RowLabel, Rows } from '../ui/rows.tsx';
+import { formatShortTime, formatDateTime } from '../i18n/all.ts';
+import { changeNumber, withReauthentication, remove, setCredential, stopNewNumber, type SignInMethod } from './credentials.ts';
+import { ownCredentials } from './state.ts';
+import { fetchSignInMethods, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
+import { showFailure } from './step.tsx';
+import { nameOf, cancelReclaim, reclaimAccount } from './reclaim.ts';
+import { strings } from './strings.ts';
 
 export function Security() {
-  useEffect(() => void askWays(), []);
+  useEffect(() => void fetchSignInMethods(), []);
   return (
     <>
-      {ways.value?.url && (
+      {signInMethods.value?.url && (
         <>
           <Credentials />
           <Anchor />
         </>
       )}
-      {ways.value && <Log />}
+      {signInMethods.value && <Log />}
     </>
   );
 }
 
 function Credentials() {
-  const { mail, sms } = ways.value!;
-  const all = (way: Way) => own.value.credentials?.filter((c) => c.method === way) ?? [];
-  const one = (way: Way, offered?: boolean) =>
+  const { mail, sms } = signInMethods.value!;
+  const all = (way: SignInMethod) => ownCredentials.value.credentials?.filter((c) => c.method === way) ?? [];
+  const one = (way: SignInMethod, offered?: boolean) =>
     (offered || all(way)[0]) && (
       <Row
-        name={say.ways[way]}
+        name={strings.ways[way]}
         has={all(way)[0]}
-        change={offered ? () => (way === 'PHONE' ? changeNumber() : confirmed(() => set(way))) : undefined}
+        change={offered ? () => (way === 'PHONE' ? changeNumber() : withReauthentication(() => setCredential(way))) : undefined}
       />
     );
-  const next = own.value.new_number;
+  const next = ownCredentials.value.new_number;
   return (
     <>
-      <p class="soft">{say.securitySays}</p>
-      <h2>{say.waysToSignIn}</h2>
+      <p class="soft">{strings.securitySays}</p>
+      <h2>{strings.waysToSignIn}</h2>
       <Rows>
         {one('MAIL', mail)}
         {one('PHONE', sms)}
         {next && (
           <li>
-            <Name name={say.newNumber} hint={`${next.label} · ${say.from(moment(next.added_at!))}`} />
-            <button class="button little" disabled={!open.value} onClick={() => stopNewNumber().catch(failed)}>
-              {say.stop}
-              <span class="sr"> {say.newNumber}</span>
+            <RowLabel name={strings.newNumber} hint={`${next.label} · ${strings.from(formatDateTime(next.added_at!))}`} />
+            <button class="button little" disabled={!connected.value} onClick={() => stopNewNumber().catch(showFailure)}>
+              {strings.stop}
+              <span class="sr"> {strings.newNumber}</span>
             </button>
           </li>
         )}
         {one('PASSWORD', true)}
         {[...all('PASSKEY'), ...all('PROVIDER')].map((c) => (
-          <Row key={c.id} name={say.ways[c.method as Way]} has={c} />
+          <Row key={c.id} name={strings.ways[c.method as SignInMethod]} has={c} />
         ))}
         {hasPasskeys() && (
-          <Row name={say.newPasskey} hint={say.passkeySays} change={() => confirmed(() => set('PASSKEY'))} />
+          <Row name={strings.newPasskey} hint={strings.passkeySays} change={() => withReauthentication(() => setCredential('PASSKEY'))} />
         )}
         {providers()
           .filter((p) => !all('PROVIDER').some((c) => c.label === p.title))
@@ -70,45 +70,45 @@ function Credentials() {
             <Row
               key={p.provider}
               name={p.title!}
-              change={() => confirmed(() => toProvider(p.provider, 'Credentials.Add'))}
+              change={() => withReauthentication(() => toProvider(p.provider, 'Credentials.Add'))}
             />
           ))}
       </Rows>
-      <h2>{say.twoSteps}</h2>
+      <h2>{strings.twoSteps}</h2>
       <Rows>
         {one('SECOND_PASSWORD', true)}
         {all('SECOND_PASSWORD')[0] && one('RECOVERY_MAIL', mail)}
       </Rows>
-      <p class="small soft below">{say.twoStepsSays}</p>
+      <p class="small soft below">{strings.twoStepsSays}</p>
     </>
   );
 }
 
 function Anchor() {
-  const { anchor, former, reclaim } = own.value;
+  const { anchor, former, reclaim } = ownCredentials.value;
   if (!anchor) return null;
   const hint = reclaim
-    ? say.takenBackAt(moment(reclaim.at!))
-    : former && (former.second_password ? say.unlocksUntil : say.formerUntil)(moment(former.until!));
+    ? strings.takenBackAt(formatDateTime(reclaim.at!))
+    : former && (former.second_password ? strings.unlocksUntil : strings.formerUntil)(formatDateTime(former.until!));
   return (
     <>
-      <h2>{say.anchor}</h2>
+      <h2>{strings.anchor}</h2>
       <Rows>
         <li>
-          <Name name={nameOf(anchor)} hint={hint} />
+          <RowLabel name={nameOf(anchor)} hint={hint} />
           {reclaim ? (
-            <button class="button little" disabled={!open.value} onClick={() => stopTakeBack(anchor).catch(failed)}>
-              {say.stop}
-              <span class="sr"> {say.takeBack}</span>
+            <button class="button little" disabled={!connected.value} onClick={() => cancelReclaim(anchor).catch(showFailure)}>
+              {strings.stop}
+              <span class="sr"> {strings.takeBack}</span>
             </button>
           ) : (
-            <button class="button little" disabled={!open.value} onClick={() => takeBack(anchor)}>
-              {say.takeItBack}
+            <button class="button little" disabled={!connected.value} onClick={() => reclaimAccount(anchor)}>
+              {strings.takeItBack}
             </button>
           )}
         </li>
       </Rows>
-      <p class="small soft below">{anchor.method === 'PASSWORD' ? say.passwordAnchorSays : say.anchorSays}</p>
+      <p class="small soft below">{anchor.method === 'PASSWORD' ? strings.passwordAnchorSays : strings.anchorSays}</p>
     </>
   );
 }
@@ -126,19 +126,19 @@ function Row({
 }) {
   return (
     <li>
-      <Name name={name} hint={has ? has.label || say.since(brief(has.added_at!)) : hint} />
+      <RowLabel name={name} hint={has ? has.label || strings.since(formatShortTime(has.added_at!)) : hint} />
       {change && (
-        <button class="button little" disabled={!open.value} onClick={change}>
-          {has ? say.change : say.add}
+        <button class="button little" disabled={!connected.value} onClick={change}>
+          {has ? strings.change : strings.add}
           <span class="sr"> {name}</span>
         </button>
       )}
       {has && (
         <button
           class="icon"
-          disabled={!open.value}
-          aria-label={`${say.remove} ${name}`}
-          onClick={() => confirmed(() => remove(has))}
+          disabled={!connected.value}
+          aria-label={`${strings.remove} ${name}`}
+          onClick={() => withReauthentication(() => remove(has))}
         >
           <Icon name="bin" />
         </button>
@@ -156,11 +156,11 @@ function Log() {
       },
       () => {},
     ); // Offline: what was known is shown.
-  useEffect(() => ask({}), [own.value]);
+  useEffect(() => ask({}), [ownCredentials.value]);
   const { entries, cursor } = log.value;
   return (
     <>
-      <h2>{say.activity}</h2>
+      <h2>{strings.activity}</h2>
       {entries?.length ? (
         <Rows>
           {entries.map((e) => (
@@ -168,11 +168,11 @@ function Log() {
           ))}
         </Rows>
       ) : (
-        entries && <p class="soft">{say.noActivity}</p>
+        entries && <p class="soft">{strings.noActivity}</p>
       )}
       {cursor && (
         <button class="button below" onClick={() => ask(log.value)}>
-          {say.earlier}
+          {strings.earlier}
         </button>
       )}
     </>
@@ -180,20 +180,20 @@ function Log() {
 }
 
 function Entry({ entry: e }: { entry: SecurityEntry }) {
-  const doubts = e.risks?.map((d) => say.doubts[d as keyof typeof say.doubts]) ?? [];
+  const doubts = e.risks?.map((d) => strings.doubts[d as keyof typeof strings.doubts]) ?? [];
   const details = [
-    say.ways[e.method as Way],
+    strings.ways[e.method as SignInMethod],
     e.detail,
     e.city,
     e.network,
     ...doubts,
-    e.server_key && say.byKey(e.server_key),
+    e.server_key && strings.byKey(e.server_key),
   ];
   return (
     <li>
-      <Name name={say.happened[e.what as keyof typeof say.happened]} hint={details.filter(Boolean).join(' · ')} />
-      <time class="small soft" title={moment(e.at!)}>
-        {brief(e.at!)}
+      <RowLabel name={strings.happened[e.what as keyof typeof strings.happened]} hint={details.filter(Boolean).join(' · ')} />
+      <time class="small soft" title={formatDateTime(e.at!)}>
+        {formatShortTime(e.at!)}
       </time>
     </li>
   );

@@ -1,12 +1,12 @@
 // How the person signs in. Each device watches it, because it has to warn them of a stranger.
 
 import { effect } from '@preact/signals';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { ListCredentialsResponse } from '../api/types.gen.ts';
 import { route } from '../route.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 
-export const own = mine<ListCredentialsResponse>({
+export const ownCredentials = userResource<ListCredentialsResponse>({
   key: 'credentials',
   first: {},
   events: ['CredentialsChanged', 'SignedIn', 'DeviceSignedOut'],
@@ -14,30 +14,30 @@ export const own = mine<ListCredentialsResponse>({
   after: (there) => there,
 });
 
-/** newcomer begins the address of somebody who has just signed up; where they were going follows. It outlasts what a tenant asks them first. */
-export const newcomer = '#/welcome';
+/** signUpRoute begins the address of somebody who has just signed up; where they were going follows. It outlasts what a tenant asks them first. */
+export const signUpRoute = '#/welcome';
 
-/** takenBack is the address of somebody who has just taken their account back on the first screen. */
-export const takenBack = '#/taken-back';
+/** reclaimedRoute is the address of somebody who has just taken their account back on the first screen. */
+export const reclaimedRoute = '#/taken-back';
 
-/** linkIn returns the ticket if an address is that of a QR code. */
-export const linkIn = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
+/** parseLinkTicket returns the ticket if an address is that of a QR code. */
+export const parseLinkTicket = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {
   const asked =
     route.value &&
-    (location.hash.startsWith(newcomer) ||
-      location.hash === takenBack ||
-      linkIn(location.hash) ||
+    (location.hash.startsWith(signUpRoute) ||
+      location.hash === reclaimedRoute ||
+      parseLinkTicket(location.hash) ||
       location.search.includes('state='));
   if (
-    (own.value.unusual ||
-      own.value.reset_at ||
-      own.value.new_number ||
-      own.value.former ||
-      own.value.reclaim ||
+    (ownCredentials.value.unusual ||
+      ownCredentials.value.reset_at ||
+      ownCredentials.value.new_number ||
+      ownCredentials.value.former ||
+      ownCredentials.value.reclaim ||
       asked) &&
-    open.value
+    connected.value
   )
-    void import('./prompts.ts').then((m) => m.attend());
+    void import('./prompts.ts').then((m) => m.showAccountPrompts());
 });

@@ -4,10 +4,10 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { Refused } from '../api/socket.ts';
+import { ApiError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const kinds = {
   name: { type: 'text', autocomplete: 'username', autocapitalize: 'off', spellcheck: false, required: true },
@@ -29,9 +29,9 @@ const kinds = {
   optional: { type: 'text', autocomplete: 'off', autocapitalize: 'off' },
 } satisfies Record<string, JSX.IntrinsicElements['input']>;
 
-/** An Act gets what is in the fields. If it throws, the step stays and says why. */
-export type Act = (...values: string[]) => unknown;
-export type Button = [name: string, act: Act, look?: 'bad' | 'plain'];
+/** StepAction gets what is in the fields. If it throws, the step stays and says why. */
+export type StepAction = (...values: string[]) => unknown;
+export type Button = [name: string, act: StepAction, look?: 'bad' | 'plain'];
 
 export interface Step {
   title: string;
@@ -42,24 +42,24 @@ export interface Step {
   others?: (Button | false | undefined | '')[];
 }
 
-export type Show = (step: Step) => void;
+export type ShowStep = (step: Step) => void;
 
-export const inSheet: Show = (step) =>
+export const showStepInSheet: ShowStep = (step) =>
   openSheet(() => (
     <Sheet title={step.title}>
       <Form step={step} />
     </Sheet>
   ));
 
-export const failed = (no: unknown) =>
-  inSheet({ title: say.notDone, says: why(no), others: [[t.understood, closeSheet]] });
+export const showFailure = (no: unknown) =>
+  showStepInSheet({ title: strings.notDone, says: errorMessage(no), others: [[t.understood, closeSheet]] });
 
-/** why says in a whole sentence what went wrong. */
-export function why(no: unknown): string {
-  if (!(no instanceof Refused)) return say.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
+/** errorMessage says in a whole sentence what went wrong. */
+export function errorMessage(no: unknown): string {
+  if (!(no instanceof ApiError)) return strings.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
   return (
-    { lost: say.tryAgain, expired: say.tooLate }[no.code] ??
-    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${say.fullStop}`
+    { lost: strings.tryAgain, expired: strings.tooLate }[no.code] ??
+    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${strings.fullStop}`
   );
 }
 
@@ -69,13 +69,13 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
   const refused = useSignal('');
   const inputs = () => [...(form.current?.querySelectorAll('input') ?? [])];
   useEffect(() => (inputs()[0] ?? form.current)?.focus(), []); // Without a field, a screen reader then begins with the words.
-  const run = async (act?: Act) => {
+  const run = async (act?: StepAction) => {
     if (busy.value) return;
     [busy.value, refused.value] = [true, ''];
     try {
       await act?.(...inputs().map((i) => (i.type === 'password' ? i.value : i.value.trim())));
     } catch (no) {
-      refused.value = why(no);
+      refused.value = errorMessage(no);
       if (fields.length === 1) inputs()[0]?.select(); // Of several, any may be the wrong one.
     }
     busy.value = false;

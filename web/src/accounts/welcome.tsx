@@ -3,24 +3,24 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { encode } from 'uqr';
-import { installation, knock, shelf, take } from '../api/http.ts';
-import type { Refused } from '../api/socket.ts';
-import { forget, keep, random, type Session } from '../api/session.ts';
+import { installation, httpCall, sharedStorage, acceptTokens } from '../api/http.ts';
+import type { ApiError } from '../api/socket.ts';
+import { clearSession, saveSession, randomId, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
-import { list, moment, t } from '../i18n/all.ts';
-import { newcomer, takenBack } from './state.ts';
-import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, ways } from './proofs.ts';
-import { Form, why, type Button, type Step } from './step.tsx';
-import { inWords } from './reclaim.ts';
-import { say } from './strings.ts';
+import { formatList, formatDateTime, t } from '../i18n/all.ts';
+import { signUpRoute, reclaimedRoute } from './state.ts';
+import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
+import { Form, errorMessage, type Button, type Step } from './step.tsx';
+import { localizeReclaimError } from './reclaim.ts';
+import { strings } from './strings.ts';
 
 /** now is the step after the first one. */
 const now = signal<Step | undefined>(undefined);
 const show = (step?: Step) => {
   now.value = step;
 };
-const back = (): Button => [say.back, () => show(), 'plain'];
-const failed = (no: unknown) => show({ title: say.notSignedIn, says: why(no), others: [back()] });
+const back = (): Button => [strings.back, () => show(), 'plain'];
+const failed = (no: unknown) => show({ title: strings.notSignedIn, says: errorMessage(no), others: [back()] });
 
 const signedIn = signal<Session | undefined>(undefined);
 
@@ -45,23 +45,23 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
 }
 
 function first(title: string, says: string): Step {
-  const { mail, sms, password_sign_up } = ways.value!;
+  const { mail, sms, password_sign_up } = signInMethods.value!;
   return {
     title,
-    says: says || (mail || sms ? say.signInOrUp : ''),
+    says: says || (mail || sms ? strings.signInOrUp : ''),
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, {})],
     others: [
-      hasPasskeys() && [say.usePasskey, async () => finish({ proof: await byPasskey() })],
+      hasPasskeys() && [strings.usePasskey, async () => finish({ proof: await byPasskey() })],
       ...services({}),
       [
-        say.useOtherDevice,
-        () => show({ title: say.scan, says: say.scanSays, shows: <Code />, others: [back()] }),
+        strings.useOtherDevice,
+        () => show({ title: strings.scan, says: strings.scanSays, shows: <QRCode />, others: [back()] }),
         'plain',
       ],
-      (mail || sms) && [say.usePassword, (name) => password(name, {}), 'plain'],
-      password_sign_up && [say.signUpByName, signUp, 'plain'],
-      [say.stolen, takeBack, 'plain'],
+      (mail || sms) && [strings.usePassword, (name) => password(name, {}), 'plain'],
+      password_sign_up && [strings.signUpByName, signUp, 'plain'],
+      [strings.stolen, takeBack, 'plain'],
     ],
   };
 }
@@ -69,8 +69,8 @@ function first(title: string, says: string): Step {
 function takeBack() {
   const choice = { reclaim: true };
   show({
-    title: say.takeBack,
-    says: `${say.useOldest} ${say.secureFirst}\n\n${say.takeBackSays}`,
+    title: strings.takeBack,
+    says: `${strings.useOldest} ${strings.secureFirst}\n\n${strings.takeBackSays}`,
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, choice), 'bad'],
     others: [...services(choice), back()],
@@ -78,25 +78,25 @@ function takeBack() {
 }
 
 function onward(name: string, choice: FinishSignInRequest) {
-  if ((signedIn.value = keep(name))) return undefined; // It is a sign-in link.
-  const coded = /.@/.test(name) ? ways.value!.mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && ways.value!.sms; // A username may begin with a digit.
+  if ((signedIn.value = saveSession(name))) return undefined; // It is a sign-in link.
+  const coded = /.@/.test(name) ? signInMethods.value!.mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && signInMethods.value!.sms; // A username may begin with a digit.
   return coded ? byCode(show, name, (proof) => finish({ ...choice, proof }), [back()]) : password(name, choice);
 }
 
 const services = (choice: FinishSignInRequest) =>
   providers().map(
     (p): Button => [
-      say.continueWith(p.title!),
+      strings.continueWith(p.title!),
       () => {
-        forget();
+        clearSession();
         return toProvider(p.provider, 'SignIn.Finish', choice);
       },
     ],
   );
 
 function names() {
-  const all = list(
-    [ways.value!.mail && say.mail, ways.value!.sms && say.phone, say.username].filter(Boolean) as string[],
+  const all = formatList(
+    [signInMethods.value!.mail && strings.mail, signInMethods.value!.sms && strings.phone, strings.username].filter(Boolean) as string[],
     'disjunction',
   );
   return all.charAt(0).toUpperCase() + all.slice(1);
@@ -104,28 +104,28 @@ function names() {
 
 const password = (known: string, choice: FinishSignInRequest) =>
   show({
-    title: say.enterPassword,
+    title: strings.enterPassword,
     says: known,
     fields: known
-      ? [[say.ways.PASSWORD, 'password']]
+      ? [[strings.ways.PASSWORD, 'password']]
       : [
           [names(), 'name'],
-          [say.ways.PASSWORD, 'password'],
+          [strings.ways.PASSWORD, 'password'],
         ],
-    main: [say.signIn, (...typed) => finish({ ...choice, proof: { name: known || typed[0], answer: typed.at(-1) } })],
+    main: [strings.signIn, (...typed) => finish({ ...choice, proof: { name: known || typed[0], answer: typed.at(-1) } })],
     others: [back()],
   });
 
 function signUp() {
-  const request_id = random();
+  const request_id = randomId();
   show({
-    title: say.newAccount,
-    says: say.newAccountSays,
+    title: strings.newAccount,
+    says: strings.newAccountSays,
     fields: [
-      [say.chooseUsername, 'name'],
-      [say.ways.PASSWORD, 'newPassword'],
+      [strings.chooseUsername, 'name'],
+      [strings.ways.PASSWORD, 'newPassword'],
     ],
-    main: [say.signUp, (name, answer) => finish({ proof: { name, answer }, sign_up: true, request_id })],
+    main: [strings.signUp, (name, answer) => finish({ proof: { name, answer }, sign_up: true, request_id })],
     others: [back()],
   });
 }
@@ -137,42 +137,42 @@ async function finish(request: FinishSignInRequest, provider?: string): Promise<
     provider
       ? toProvider(provider, 'SignIn.Finish', { ignore_former: request.ignore_former, ...choice })
       : finish({ ...request, ...choice });
-  const { tokens, created, second_factor, dormant, former, link } = await knock('SignIn.Finish', {
+  const { tokens, created, second_factor, dormant, former, link } = await httpCall('SignIn.Finish', {
     ...request,
     installation: installation(),
     cookie: true,
-  }).catch((no: Refused) => {
-    if (request.reclaim) inWords(no);
+  }).catch((no: ApiError) => {
+    if (request.reclaim) localizeReclaimError(no);
     throw no;
   });
-  if (tokens && request.reclaim) location.replace((shelf[takenBack] = takenBack));
-  if (created) location.replace(newcomer + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
-  if (tokens) signedIn.value = take(tokens);
+  if (tokens && request.reclaim) location.replace((sharedStorage[reclaimedRoute] = reclaimedRoute));
+  if (created) location.replace(signUpRoute + (/^#\/(c|people)\//.test(location.hash) ? location.hash.slice(1) : ''));
+  if (tokens) signedIn.value = acceptTokens(tokens);
   else if (former) {
     const { accounts = [], other_account } = former;
     const several = accounts.length > 1;
     const each = accounts.map(
       ({ added_at }): Button => [
-        several ? say.takeBackAccount(moment(added_at!)) : say.takeBack,
+        several ? strings.takeBackAccount(formatDateTime(added_at!)) : strings.takeBack,
         () => again({ reclaim: true, added_at }),
       ],
     );
     show({
-      title: say.wasItYou,
-      says: `${[say.formerSays(moment(accounts[0]!.left_at!)), several && say.formerSeveral, other_account && say.formerTaken].filter(Boolean).join(' ')}\n\n${say.takeBackSays}`,
+      title: strings.wasItYou,
+      says: `${[strings.formerSays(formatDateTime(accounts[0]!.left_at!)), several && strings.formerSeveral, other_account && strings.formerTaken].filter(Boolean).join(' ')}\n\n${strings.takeBackSays}`,
       others: [
         ...each,
-        [other_account ? say.toOtherAccount : say.numberIsNew, () => again({ ignore_former: true })],
+        [other_account ? strings.toOtherAccount : strings.numberIsNew, () => again({ ignore_former: true })],
         back(),
       ],
     });
   } else if (dormant) {
     show({
-      title: say.dormant,
-      says: say.dormantSays,
+      title: strings.dormant,
+      says: strings.dormantSays,
       others: [
-        [say.accountIsMine, () => (second_factor ? second(second_factor, request, again) : show())],
-        [say.numberIsNew, () => finish({ ...request, sign_up: true })],
+        [strings.accountIsMine, () => (second_factor ? second(second_factor, request, again) : show())],
+        [strings.numberIsNew, () => finish({ ...request, sign_up: true })],
       ],
     });
   } else if (second_factor) second(second_factor, request, again);
@@ -186,55 +186,55 @@ function second(
 ) {
   const use = (proof: Proof) => finish({ ticket, proof, reclaim: first.reclaim });
   const reset = async () => {
-    const { reset_at, number_only } = await knock('SignIn.Reset', { installation: installation(), ticket });
+    const { reset_at, number_only } = await httpCall('SignIn.Reset', { installation: installation(), ticket });
     show({
-      title: say.resetBegun,
-      says: (number_only ? say.numberFreeAt : say.resetAt)(moment(reset_at!)),
+      title: strings.resetBegun,
+      says: (number_only ? strings.numberFreeAt : strings.resetAt)(formatDateTime(reset_at!)),
       others: [back()],
     });
   };
   const forgotten = () =>
     show({
-      title: say.forgotten,
-      says: first.reclaim ? say.noResetToTakeBack : say.forgottenSays,
+      title: strings.forgotten,
+      says: first.reclaim ? strings.noResetToTakeBack : strings.forgottenSays,
       others: [
-        recovery && [say.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)],
-        !first.reclaim && [say.reset, reset],
+        recovery && [strings.codeTo(recovery), () => byKnownAddress(show, recovery, use, [back()], ticket)],
+        !first.reclaim && [strings.reset, reset],
         back(),
       ],
     });
   const notMine = () =>
     show({
-      title: say.notMyLock,
-      says: `${say.lockSays}\n\n${say.takeBackSays}`,
-      others: [[say.takeBack, () => again({ reclaim: true })], back()],
+      title: strings.notMyLock,
+      says: `${strings.lockSays}\n\n${strings.takeBackSays}`,
+      others: [[strings.takeBack, () => again({ reclaim: true })], back()],
     });
   show({
-    title: say.enterSecond,
-    says: hint && say.hintIs(hint),
-    fields: [[say.ways.SECOND_PASSWORD, 'password']],
-    main: [say.signIn, (answer) => use({ answer })],
+    title: strings.enterSecond,
+    says: hint && strings.hintIs(hint),
+    fields: [[strings.ways.SECOND_PASSWORD, 'password']],
+    main: [strings.signIn, (answer) => use({ answer })],
     others: [
-      passkey && hasPasskeys() && [say.usePasskey, async () => use(await byPasskey())],
-      [say.forgotten, forgotten, 'plain'],
-      reclaim && [say.notMyLock, notMine, 'plain'],
+      passkey && hasPasskeys() && [strings.usePasskey, async () => use(await byPasskey())],
+      [strings.forgotten, forgotten, 'plain'],
+      reclaim && [strings.notMyLock, notMine, 'plain'],
       back(),
     ],
   });
 }
 
-/** The server is asked every two seconds. A camera needs a picture that stands still, so only each fifth link is drawn. */
+/** The server is asked every two seconds. A camera needs an image that stands still, so only each fifth link is drawn. */
 const [askEvery, drawEach] = [2000, 5];
 
-/** Code is a QR code, until another device has approved it. */
-function Code() {
+/** QRCode is a QR code, until another device has approved it. */
+function QRCode() {
   const link = useSignal('');
   useEffect(() => {
     let shown = true;
     const wait = async () => {
-      const { challenge } = await knock('SignIn.UseLink', { installation: installation() });
+      const { challenge } = await httpCall('SignIn.UseLink', { installation: installation() });
       for (let n = 0; shown; n++) {
-        const next = await finish({ proof: { challenge } }).catch((no: Refused) => {
+        const next = await finish({ proof: { challenge } }).catch((no: ApiError) => {
           if (no.passing) return link.value;
           throw no;
         });
@@ -251,7 +251,7 @@ function Code() {
   const { data, size } = encode(link.value, { border: 4 });
   const dots = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
   return (
-    <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={say.qrCode}>
+    <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={strings.qrCode}>
       <path d={dots} />
     </svg>
   );

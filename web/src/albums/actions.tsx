@@ -1,31 +1,31 @@
-// Making an album, filling it, and what can be done about one picture.
+// Making an album, filling it, and what can be done about one image.
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import { random } from '../api/session.ts';
+import { randomId } from '../api/session.ts';
 import type { AlbumItemView, Readers } from '../api/types.gen.ts';
-import { examine } from '../files/inspect.ts';
-import { asItem, postWith } from '../files/send.ts';
+import { inspectFile } from '../files/inspect.ts';
+import { asItem, enqueueWithFiles } from '../files/send.ts';
 import type { Slide } from '../files/slides.ts';
-import { viewAmong } from '../files/viewer.tsx';
+import { viewSlides } from '../files/viewer.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { go } from '../route.ts';
-import { everyPage } from '../store/resource.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { navigate } from '../route.ts';
+import { fetchAllPages } from '../store/resource.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { askFor, quietly, report } from '../tribes/actions.tsx';
+import { promptText, withoutToast, report } from '../tribes/actions.tsx';
 import { toPost } from '../tribes/common.tsx';
-import { Audience, complete } from '../tribes/editor.tsx';
+import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** What the server takes. */
 const [longestTitle, longestCaption, mostItems] = [100, 300, 500];
 
-interface Chosen {
+interface AlbumFields {
   title: string;
   shared: boolean;
   readers?: Readers;
@@ -43,12 +43,12 @@ function Form({
   action: string;
   conversation: number;
   page?: string;
-  first: Chosen;
-  done: (chosen: Chosen) => void;
+  first: AlbumFields;
+  done: (chosen: AlbumFields) => void;
 }) {
   const chosen = useSignal(first);
   const { title, shared, readers } = chosen.value;
-  const set = (what: Partial<Chosen>) => {
+  const set = (what: Partial<AlbumFields>) => {
     chosen.value = { ...chosen.value, ...what };
   };
   const submit = (e: Event) => {
@@ -64,22 +64,22 @@ function Form({
             autofocus
             maxLength={longestTitle}
             dir="auto"
-            placeholder={say.title}
-            aria-label={say.title}
+            placeholder={strings.title}
+            aria-label={strings.title}
             value={title}
             onInput={(e) => set({ title: e.currentTarget.value })}
           />
         </label>
         {!page && (
           <ul class="rows">
-            <Switch name={say.shared} hint={say.sharedSays} on={shared} set={(on) => set({ shared: on })} />
+            <Switch name={strings.shared} hint={strings.sharedSays} on={shared} set={(on) => set({ shared: on })} />
           </ul>
         )}
         {readers && (
           <Audience conversation={conversation} page={page} readers={readers} set={(next) => set({ readers: next })} />
         )}
         <footer class="ends">
-          <button class="button main" disabled={!title.trim() || !complete(readers ?? {})}>
+          <button class="button main" disabled={!title.trim() || !isValidAudience(readers ?? {})}>
             {action}
           </button>
         </footer>
@@ -90,15 +90,15 @@ function Form({
 
 export function create(conversation_id: number, { about, title = '' }: { about?: number; title?: string } = {}) {
   const page = dialog(conversation_id)?.info?.page_of;
-  const done = (chosen: Chosen) =>
-    void post('Albums.Create', { conversation_id, about, ...chosen }).then(
-      ({ seq }) => go(toPost({ conversation_id, seq })),
-      quietly,
+  const done = (chosen: AlbumFields) =>
+    void enqueue('Albums.Create', { conversation_id, about, ...chosen }).then(
+      ({ seq }) => navigate(toPost({ conversation_id, seq })),
+      withoutToast,
     );
   openSheet(() => (
     <Form
-      name={say.newAlbum}
-      action={say.create}
+      name={strings.newAlbum}
+      action={strings.create}
       conversation={conversation_id}
       page={page}
       first={{ title, shared: !page, readers: { kind: 'MEMBERS' } }}
@@ -110,27 +110,27 @@ export function create(conversation_id: number, { about, title = '' }: { about?:
 export const change = ({ conversation_id, seq, title = '', shared = false }: Album, page?: string) =>
   openSheet(() => (
     <Form
-      name={say.settings}
+      name={strings.settings}
       action={t.save}
       conversation={conversation_id}
       page={page}
       first={{ title, shared }}
-      done={(chosen) => void post('Albums.Change', { conversation_id, seq, ...chosen })}
+      done={(chosen) => void enqueue('Albums.Change', { conversation_id, seq, ...chosen })}
     />
   ));
 
 /** add sends each file by itself, so that one which is refused takes no other with it. Who adds to the album of somebody else has not chosen its readers, and is told first. */
 export async function add({ conversation_id, seq, items = 0, by, on_web }: Album, files: File[], open: boolean) {
-  if (items + files.length > mostItems) return void (refusal.value = say.full(mostItems));
+  if (items + files.length > mostItems) return void (lastError.value = strings.full(mostItems));
   const send = async () => {
-    const batch = random();
+    const batch = randomId();
     for (const file of files) {
-      const offered = await examine(file);
-      if (offered.kind === 'document') refusal.value = say.notAll;
-      else postWith('Albums.Add', (upload) => ({ conversation_id, seq, items: [asItem(offered, upload)] }), { batch });
+      const offered = await inspectFile(file);
+      if (offered.kind === 'document') lastError.value = strings.notAll;
+      else enqueueWithFiles('Albums.Add', (upload) => ({ conversation_id, seq, items: [asItem(offered, upload)] }), { batch });
     }
   };
-  if (open && by !== me.value) agree(say.add, on_web ? say.onWeb : say.forEverybody, say.add, () => void send());
+  if (open && by !== me.value) agree(strings.add, on_web ? strings.onWeb : strings.forEverybody, strings.add, () => void send());
   else await send();
 }
 
@@ -161,57 +161,57 @@ export function view(album: Album, first: AlbumItemView) {
   const { conversation_id, seq } = album;
   const known = new Map([[first.id, first]]);
   const all = async () => {
-    const items = await everyPage((cursor) =>
+    const items = await fetchAllPages((cursor) =>
       call('Albums.Items', { conversation_id, seq, cursor }).then((r) => ({ ...r, items: r.items ?? [] })),
     );
     for (const one of items) known.set(one.id, one);
     return items.map((one) => slideOf(seq, one));
   };
-  viewAmong(conversation_id, slideOf(seq, first), {
+  viewSlides(conversation_id, slideOf(seq, first), {
     all,
-    below: (slide: Slide) => <Deeds album={album} of={known.get(slide.index)!} />,
+    below: (slide: Slide) => <ItemActions album={album} of={known.get(slide.index)!} />,
   });
 }
 
-function Deeds({ album, of }: { album: Album; of: AlbumItemView }) {
+function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
   const { conversation_id, seq } = album;
   const which = { conversation_id, seq, item_id: of.id! };
-  const deed = (icon: IconName, name: string, act: () => void) => (
+  const action = (icon: IconName, name: string, act: () => void) => (
     <button class="button little" onClick={act}>
       <Icon name={icon} small />
       {name}
     </button>
   );
-  const plead = () =>
-    void post('Albums.RequestRemoval', which).then(({ removal_request: plea }) => {
-      refusal.value = plea?.hidden ? say.hiddenNow : say.outcomes.WAITING;
-    }, quietly);
+  const requestRemoval = () =>
+    void enqueue('Albums.RequestRemoval', which).then(({ removal_request: removal }) => {
+      lastError.value = removal?.hidden ? strings.hiddenNow : strings.outcomes.WAITING;
+    }, withoutToast);
   return (
     <p class="acts deeds">
       {of.by === me.value &&
-        deed('write', say.caption, () =>
-          askFor({
-            title: say.caption,
-            field: say.caption,
+        action('write', strings.caption, () =>
+          promptText({
+            title: strings.caption,
+            field: strings.caption,
             first: of.caption,
             most: longestCaption,
             action: t.save,
             optional: true,
-            done: (text) => post('Albums.Caption', { ...which, caption: text.replace(/\s+/g, ' ') }),
+            done: (text) => enqueue('Albums.Caption', { ...which, caption: text.replace(/\s+/g, ' ') }),
           }),
         )}
       {album.by === me.value &&
-        deed('star', say.asCover, () => {
+        action('star', strings.asCover, () => {
           closeSheet();
-          void post('Albums.Change', { conversation_id, seq, cover_id: of.id });
+          void enqueue('Albums.Change', { conversation_id, seq, cover_id: of.id });
         })}
       {of.may_remove
-        ? deed('bin', say.remove, () =>
-            confirm(say.removeAsk, say.removeSays, say.remove, () => void post('Albums.Remove', which)),
+        ? action('bin', strings.remove, () =>
+            confirm(strings.removeAsk, strings.removeSays, strings.remove, () => void enqueue('Albums.Remove', which)),
           )
         : !album.removal_requests?.some((p) => p.item_id === of.id) &&
-          deed('eye', say.plead, () => agree(say.pleadAsk, say.pleadSays, say.pleadDo, plead))}
-      {of.by !== me.value && deed('flag', t.report, () => report(which, Boolean(album.page_of)))}
+          action('eye', strings.requestRemoval, () => agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval))}
+      {of.by !== me.value && action('flag', t.report, () => report(which, Boolean(album.page_of)))}
     </p>
   );
 }

@@ -1,30 +1,30 @@
-// An album in its post: a few pictures in a list of posts, and all of them when the post is open.
+// An album in its post: a few images in a list of posts, and all of them when the post is open.
 
 import { call } from '../api/socket.ts';
 import type { AlbumItemView, OwnRemovalRequest, PostItem } from '../api/types.gen.ts';
-import { askFor } from '../files/picker.ts';
-import { howFar } from '../files/common.tsx';
+import { openFilePicker } from '../files/picker.ts';
+import { uploadProgress } from '../files/common.tsx';
 import { cancel } from '../files/send.ts';
 import { Icon } from '../ui/icons.tsx';
-import { pending, post } from '../store/outbox.ts';
+import { pending, enqueue } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { ahead, brief, number, t } from '../i18n/all.ts';
-import { useAsked, useAuthors, useListed } from '../tribes/queries.ts';
+import { formatFutureTime, formatShortTime, formatNumber, t } from '../i18n/all.ts';
+import { useQuery, useAuthors, usePagedQuery } from '../tribes/queries.ts';
 import { toPost } from '../tribes/common.tsx';
 import { ratios, textOf } from '../tribes/post.tsx';
-import { actions, howMany, Picture, touches, type Album } from './common.tsx';
-import { say } from './strings.ts';
+import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
+import { strings } from './strings.ts';
 
 export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) {
   const { conversation_id = 0, seq = 0 } = item;
-  const [{ value: album }] = useAsked<Album>(
+  const [{ value: album }] = useQuery<Album>(
     async () => ({
       ...(await call('Albums.Get', { conversation_id, seq })).album,
       conversation_id,
       seq,
       page_of: item.page_of,
     }),
-    touches(conversation_id, seq),
+    affectsAlbum(conversation_id, seq),
   );
   const title = album?.title ?? textOf(item.content).text;
   return (
@@ -33,16 +33,16 @@ export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) 
         <div class="grow">
           <h2 dir="auto">{whole ? title : <a href={toPost(item)}>{title}</a>}</h2>
           <p class="small soft">
-            {album ? `${howMany(album)}${album.shared ? ` · ${say.everybodyAdds}` : ''}` : '\u00a0'}
+            {album ? `${itemCountLabel(album)}${album.shared ? ` · ${strings.everybodyAdds}` : ''}` : '\u00a0'}
           </p>
         </div>
         {whole && album?.by === me.value && (
           <button
             class="icon"
-            aria-label={say.settings}
-            title={say.settings}
+            aria-label={strings.settings}
+            title={strings.settings}
             aria-haspopup="dialog"
-            onClick={() => void actions().then((m) => m.change(album, item.page_of))}
+            onClick={() => void loadActions().then((m) => m.change(album, item.page_of))}
           >
             <Icon name="settings" />
           </button>
@@ -51,46 +51,46 @@ export function AlbumPost({ item, whole }: { item: PostItem; whole?: boolean }) 
           <button
             class="button little"
             onClick={() =>
-              askFor(
+              openFilePicker(
                 'image/*,video/*',
                 true,
-                (files) => void actions().then((m) => void m.add(album, files, item.readers?.kind === 'PUBLIC')),
+                (files) => void loadActions().then((m) => void m.add(album, files, item.readers?.kind === 'PUBLIC')),
               )
             }
           >
             <Icon name="plus" small />
-            {say.add}
+            {strings.add}
           </button>
         )}
       </header>
       {album && <Uploads album={album} />}
-      {album && (whole ? <Whole album={album} /> : <Preview album={album} to={toPost(item)} />)}
+      {album && (whole ? <FullAlbum album={album} /> : <Preview album={album} to={toPost(item)} />)}
     </div>
   );
 }
 
 function Preview({ album, to }: { album: Album; to: string }) {
-  const { preview = [], items = 0, pending_removal: pleaded } = album;
+  const { preview = [], items = 0, pending_removal: removalRequests } = album;
   const shown = preview.slice(0, preview.length === 4 ? 4 : 3);
   return (
     <>
-      {pleaded ? (
+      {removalRequests ? (
         <p class="notice warn">
           <Icon name="eye" />
-          <span class="grow">{say.pleaded(pleaded)}</span>
+          <span class="grow">{strings.removalRequests(removalRequests)}</span>
           <a class="button little" href={to}>
-            {say.answer}
+            {strings.answer}
           </a>
         </p>
       ) : null}
       {shown.length > 0 && (
         <div class={`gallery n${shown.length}`} style={{ '--ratio': ratios[shown.length] || 1.8 }}>
           {shown.map((one) => (
-            <Picture key={one.id} album={album} of={one} />
+            <Thumbnail key={one.id} album={album} of={one} />
           ))}
           {items > shown.length && (
-            <a class="rest num" href={to} aria-label={say.items(items)}>
-              +{number(items - shown.length)}
+            <a class="rest num" href={to} aria-label={strings.items(items)}>
+              +{formatNumber(items - shown.length)}
             </a>
           )}
         </div>
@@ -99,59 +99,59 @@ function Preview({ album, to }: { album: Album; to: string }) {
   );
 }
 
-function useItems({ conversation_id, seq }: Album, pleaded?: boolean) {
-  return useListed(
-    (cursor) => call('Albums.Items', { conversation_id, seq, cursor, pending_removal: pleaded }),
+function useItems({ conversation_id, seq }: Album, removalRequests?: boolean) {
+  return usePagedQuery(
+    (cursor) => call('Albums.Items', { conversation_id, seq, cursor, pending_removal: removalRequests }),
     (page) => page.items?.map((one) => ({ ...one, seq: one.id })),
-    touches(conversation_id, seq),
+    affectsAlbum(conversation_id, seq),
   );
 }
 
-function Whole({ album }: { album: Album }) {
+function FullAlbum({ album }: { album: Album }) {
   const { list, more } = useItems(album);
   const shown = list?.items.filter((one) => !one.hidden) ?? [];
   useAuthors(album.conversation_id, shown);
   return (
     <>
-      {album.pending_removal ? <Pleas album={album} /> : null}
-      {album.removal_requests?.map((plea) => (
-        <Outcome key={plea.item_id} plea={plea} />
+      {album.pending_removal ? <RemovalRequests album={album} /> : null}
+      {album.removal_requests?.map((removal) => (
+        <RemovalStatus key={removal.item_id} removal={removal} />
       ))}
       {shown.length > 0 && (
         <div class="prints">
           {shown.map((one) => (
-            <Picture key={one.id} album={album} of={one} />
+            <Thumbnail key={one.id} album={album} of={one} />
           ))}
         </div>
       )}
       {list?.page.cursor && (
         <button class="button" onClick={() => void more()}>
-          {say.more}
+          {strings.more}
         </button>
       )}
     </>
   );
 }
 
-/** Pleas are the pictures of which somebody wants to be rid, for those who decide. */
-function Pleas({ album }: { album: Album }) {
+/** RemovalRequests are the images of which somebody wants to be rid, for those who decide. */
+function RemovalRequests({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
   const answer =
     (method: 'Albums.Remove' | 'Albums.DeclineRemoval', { id }: AlbumItemView) =>
     () =>
-      void post(method, { conversation_id, seq, item_id: id! });
+      void enqueue(method, { conversation_id, seq, item_id: id! });
   return (
     <>
       {useItems(album, true).list?.items.map((one) => (
-        <div key={one.id} class="notice warn plea" role="group" aria-label={say.pleaded(1)}>
-          <Picture album={album} of={one} />
-          <p>{one.hidden ? say.hiddenUntil(ahead(one.removal_deadline!)) : say.stillShown}</p>
+        <div key={one.id} class="notice warn plea" role="group" aria-label={strings.removalRequests(1)}>
+          <Thumbnail album={album} of={one} />
+          <p>{one.hidden ? strings.hiddenUntil(formatFutureTime(one.removal_deadline!)) : strings.stillShown}</p>
           <p class="acts">
             <button class="button little main" onClick={answer('Albums.Remove', one)}>
-              {say.remove}
+              {strings.remove}
             </button>
             <button class="button little" onClick={answer('Albums.DeclineRemoval', one)}>
-              {say.keep}
+              {strings.keep}
             </button>
           </p>
         </div>
@@ -160,7 +160,7 @@ function Pleas({ album }: { album: Album }) {
   );
 }
 
-function Outcome({ plea: { state = 'WAITING', hidden, at } }: { plea: OwnRemovalRequest }) {
+function RemovalStatus({ removal: { state = 'WAITING', hidden, at } }: { removal: OwnRemovalRequest }) {
   const icon = ({ WAITING: 'clock', REMOVED: 'check', LAPSED: 'check', KEPT: 'eye', UNANSWERED: 'eye' } as const)[
     state
   ];
@@ -168,15 +168,15 @@ function Outcome({ plea: { state = 'WAITING', hidden, at } }: { plea: OwnRemoval
     <p class="notice" role="status">
       <Icon name={icon} />
       <span class="grow">
-        <b>{say.yourPlea(brief(at!))}</b>
+        <b>{strings.yourRemovalRequest(formatShortTime(at!))}</b>
         <br />
-        {hidden ? say.hiddenNow : say.outcomes[state]}
+        {hidden ? strings.hiddenNow : strings.outcomes[state]}
       </span>
     </p>
   );
 }
 
-/** Uploads says how many of the person's pictures are on their way. */
+/** Uploads says how many of the person's images are on their way. */
 function Uploads({ album }: { album: Album }) {
   const all = pending('Albums.Add', album.conversation_id).filter((s) => s.request.seq === album.seq);
   if (!all.length) return null;
@@ -184,7 +184,7 @@ function Uploads({ album }: { album: Album }) {
     <p class="notice" role="status">
       <Icon name="clock" />
       <span class="grow">
-        {say.items(all.length)} · {howFar(all[0]!).says}
+        {strings.items(all.length)} · {uploadProgress(all[0]!).says}
       </span>
       <button
         class="button little"

@@ -4,10 +4,10 @@ import type { AlbumItemView, AlbumView } from '../api/types.gen.ts';
 import type { Slide } from '../files/slides.ts';
 import { Tile } from '../files/tile.tsx';
 import type { Message } from '../store/log.ts';
-import type { Heard } from '../store/sync.ts';
-import { shifts } from '../tribes/queries.ts';
+import type { SyncEvent } from '../store/sync.ts';
+import { affectsVisibility } from '../tribes/queries.ts';
 import './albums.css';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** An Album knows where it stands. */
 export interface Album extends AlbumView {
@@ -16,9 +16,9 @@ export interface Album extends AlbumView {
   page_of?: string;
 }
 
-/** touches says whether an event may change an album or, without a seq, the albums of a conversation. */
-export const touches = (conversation: number, seq?: number) => (event: Heard) =>
-  shifts(event, conversation) ||
+/** affectsAlbum says whether an event may change an album or, without a seq, the albums of a conversation. */
+export const affectsAlbum = (conversation: number, seq?: number) => (event: SyncEvent) =>
+  affectsVisibility(event, conversation) ||
   (event.conversation === conversation &&
     ['AlbumChanged', 'MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type) &&
     (!seq || (event as { body: { seq?: number } }).body.seq === seq));
@@ -32,17 +32,17 @@ export function slideOf(seq: number, { id = 0, item = {}, caption, by, at = 0 }:
   };
 }
 
-export const actions = () => import('./actions.tsx');
+export const loadActions = () => import('./actions.tsx');
 
-/** Picture opens the viewer at an item. */
-export const Picture = ({ album, of }: { album: Album; of: AlbumItemView }) => (
+/** Thumbnail opens the viewer at an item. */
+export const Thumbnail = ({ album, of }: { album: Album; of: AlbumItemView }) => (
   <Tile
     {...slideOf(album.seq, of)}
     conversation={album.conversation_id}
     stop
     label={of.caption}
-    open={() => void actions().then((m) => m.view(album, of))}
+    open={() => void loadActions().then((m) => m.view(album, of))}
   />
 );
 
-export const howMany = ({ items }: AlbumView) => (items ? say.items(items) : say.empty);
+export const itemCountLabel = ({ items }: AlbumView) => (items ? strings.items(items) : strings.empty);

@@ -1,4 +1,4 @@
-// Lists of albums: all of a tribe, the latest pictures beside its posts, and those that belong to a meetup.
+// Lists of albums: all of a tribe, the latest images beside its posts, and those that belong to a meetup.
 
 import { call } from '../api/socket.ts';
 import type { ListAlbumsRequest, PostItem } from '../api/types.gen.ts';
@@ -7,11 +7,11 @@ import { useBlur } from '../files/common.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
-import { useListed } from '../tribes/queries.ts';
-import { Nothing, toPost, type Rights } from '../tribes/common.tsx';
+import { usePagedQuery } from '../tribes/queries.ts';
+import { EmptyState, toPost, type Rights } from '../tribes/common.tsx';
 import { textOf } from '../tribes/post.tsx';
-import { actions, howMany, Picture, touches, type Album } from './common.tsx';
-import { say } from './strings.ts';
+import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
+import { strings } from './strings.ts';
 
 /** In a long log a page can be empty. So many are asked for at once: more for the albums of a meetup, which have no button for that. */
 const [emptyPages, emptyPagesAbout] = [4, 25];
@@ -23,13 +23,13 @@ async function nextAlbums(which: ListAlbumsRequest) {
   return page;
 }
 
-/** useAlbums does not follow the pictures of a large tribe, where thousands would ask at each new one. */
+/** useAlbums does not follow the images of a large tribe, where thousands would ask at each new one. */
 function useAlbums(conversation_id: number, which?: Partial<ListAlbumsRequest>) {
-  return useListed(
+  return usePagedQuery(
     (cursor) => nextAlbums({ conversation_id, cursor, ...which }),
     (page) => page.albums?.map((album) => ({ ...album, conversation_id }) as Album),
     (event) =>
-      touches(conversation_id)(event) && !(event.type === 'AlbumChanged' && dialog(conversation_id)?.info?.large),
+      affectsAlbum(conversation_id)(event) && !(event.type === 'AlbumChanged' && dialog(conversation_id)?.info?.large),
   );
 }
 
@@ -41,41 +41,41 @@ export function Albums({ conversation, rights }: { conversation: number; rights:
     <button
       class="button main"
       aria-haspopup="dialog"
-      onClick={() => void actions().then((m) => m.create(conversation))}
+      onClick={() => void loadActions().then((m) => m.create(conversation))}
     >
       <Icon name="plus" small />
-      {say.newAlbum}
+      {strings.newAlbum}
     </button>
   );
   if (!list) return null;
   if (!list.items.length && !list.page.cursor)
     return (
-      <Nothing icon="photo" title={say.noAlbums} says={say.noAlbumsSays}>
+      <EmptyState icon="photo" title={strings.noAlbums} says={strings.noAlbumsSays}>
         {create}
-      </Nothing>
+      </EmptyState>
     );
   return (
     <>
       {create && <p class="acts at-end">{create}</p>}
-      <Shelf albums={list.items} />
+      <AlbumGrid albums={list.items} />
       {list.page.cursor && (
         <button class="button" onClick={() => void more()}>
-          {say.more}
+          {strings.more}
         </button>
       )}
     </>
   );
 }
 
-const Shelf = ({ albums }: { albums: Album[] }) => (
+const AlbumGrid = ({ albums }: { albums: Album[] }) => (
   <ul class="shelf">
     {albums.map((album) => (
-      <Spine key={album.seq} album={album} />
+      <AlbumCard key={album.seq} album={album} />
     ))}
   </ul>
 );
 
-function Spine({ album }: { album: Album }) {
+function AlbumCard({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
   const item = album.preview?.[0]?.item;
   const cover = item?.image ?? item?.video?.poster;
@@ -90,7 +90,7 @@ function Spine({ album }: { album: Album }) {
         <b class="cut" dir="auto">
           {album.title}
         </b>
-        <span class="small soft">{album.pending_removal ? say.pleaded(album.pending_removal) : howMany(album)}</span>
+        <span class="small soft">{album.pending_removal ? strings.removalRequests(album.pending_removal) : itemCountLabel(album)}</span>
       </a>
     </li>
   );
@@ -99,37 +99,37 @@ function Spine({ album }: { album: Album }) {
 /** Two rows of three stand beside the posts. */
 const beside = 6;
 
-export function LatestPictures({ conversation }: { conversation: number }) {
+export function LatestImages({ conversation }: { conversation: number }) {
   const albums = useAlbums(conversation, { limit: 3 }).list?.items ?? [];
   const all = albums
     .flatMap((album) => album.preview?.map((of) => ({ album, of })) ?? [])
     .sort((a, b) => b.of.at! - a.of.at!);
   if (!all.length) return null;
   return (
-    <section class="latest-pictures" aria-label={say.albums}>
+    <section class="latest-pictures" aria-label={strings.albums}>
       <header>
-        <h2>{say.albums}</h2>
+        <h2>{strings.albums}</h2>
         <a class="further" href={toTribe(conversation, 'albums')}>
-          {say.allAlbums}
+          {strings.allAlbums}
         </a>
       </header>
       <div class="prints">
         {all.slice(0, all.length < beside && all.length > 3 ? 3 : beside).map((one) => (
-          <Picture key={`${one.album.seq} ${one.of.id}`} {...one} />
+          <Thumbnail key={`${one.album.seq} ${one.of.id}`} {...one} />
         ))}
       </div>
     </section>
   );
 }
 
-export function AlbumsAbout({ item, rights = [] }: { item: PostItem; rights?: Rights }) {
+export function MeetupAlbums({ item, rights = [] }: { item: PostItem; rights?: Rights }) {
   const { conversation_id = 0, seq = 0 } = item;
   const albums = useAlbums(conversation_id, { about: seq }).list?.items;
   const title = textOf(item.content).text?.split('\n')[0];
   if (albums?.length)
     return (
       <div class="album">
-        <Shelf albums={albums} />
+        <AlbumGrid albums={albums} />
       </div>
     );
   return albums && makes(rights) ? (
@@ -137,10 +137,10 @@ export function AlbumsAbout({ item, rights = [] }: { item: PostItem; rights?: Ri
       <button
         class="button little"
         aria-haspopup="dialog"
-        onClick={() => void actions().then((m) => m.create(conversation_id, { about: seq, title }))}
+        onClick={() => void loadActions().then((m) => m.create(conversation_id, { about: seq, title }))}
       >
         <Icon name="photo" small />
-        {say.addAlbum}
+        {strings.addAlbum}
       </button>
     </p>
   ) : null;

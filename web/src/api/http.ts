@@ -1,7 +1,7 @@
 // The way to the server without a socket: for signing in, and for people who may not open one yet.
 
-import { device, refusalOf, Refused, type Method, type Reply, type Request } from './socket.ts';
-import { keep, random, session, type Session } from './session.ts';
+import { deviceInfo, toApiError, ApiError, type Method, type Reply, type Request } from './socket.ts';
+import { saveSession, randomId, session, type Session } from './session.ts';
 import type { Installation, Tokens } from './types.gen.ts';
 
 async function post<M extends Method>(
@@ -12,7 +12,7 @@ async function post<M extends Method>(
 ): Promise<Reply<M>> {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   const lost = () => {
-    throw new Refused('lost', '');
+    throw new ApiError('lost', '');
   };
   const answer = await fetch(`/v1/${method}`, {
     method: 'POST',
@@ -21,21 +21,21 @@ async function post<M extends Method>(
     signal: AbortSignal.timeout(within),
   }).catch(lost);
   const body = (await answer.json().catch(lost)) as Reply<M> & { code?: string; detail?: string };
-  if (!answer.ok) throw await refusalOf(body.code ?? '', body.detail ?? '');
+  if (!answer.ok) throw await toApiError(body.code ?? '', body.detail ?? '');
   return body;
 }
 
-/** knock does something over HTTP, as whoever is signed in. It throws a Refused, also after so many ms. */
-export async function knock<M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> {
+/** httpCall does something over HTTP, as whoever is signed in. It throws an ApiError, also after so many ms. */
+export async function httpCall<M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> {
   if (method.startsWith('SignIn.')) return post(method, request);
-  return post(method, request, session()?.token, within).catch(async (no: Refused) => {
-    if (no.code !== 'unauthorized' || !renews()) throw no;
-    return post(method, request, await renew(), within);
+  return post(method, request, session()?.token, within).catch(async (no: ApiError) => {
+    if (no.code !== 'unauthorized' || !canRefreshToken()) throw no;
+    return post(method, request, await refreshToken(), within);
   });
 }
 
-/** shelf is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
-export const shelf: Record<string, string | undefined> = (() => {
+/** sharedStorage is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
+export const sharedStorage: Record<string, string | undefined> = (() => {
   try {
     return localStorage;
   } catch {
@@ -47,37 +47,37 @@ const secret = 'kith-installation';
 
 /** installation makes this browser a device that the server knows again, also after signing out. */
 export function installation(): Installation {
-  const { model, os, app } = device();
-  return { secret: (shelf[secret] ??= random()), model, os, app };
+  const { model, os, app } = deviceInfo();
+  return { secret: (sharedStorage[secret] ??= randomId()), model, os, app };
 }
 
 /** The refresh token is in a cookie that no script can read. Under this name are a mark that there is one, and the id of its next use. */
 const next = (who = session()) => `kith-refresh ${who?.user} ${who?.device}`;
 
-/** renews says whether the person has signed in here, and not by a link. */
-export const renews = () => Boolean(shelf[next()]);
+/** canRefreshToken says whether the person has signed in here, and not by a link. */
+export const canRefreshToken = () => Boolean(sharedStorage[next()]);
 
-export function take(tokens: Tokens): Session {
-  const who = keep(tokens.access_token!)!;
-  shelf[next(who)] = random();
+export function acceptTokens(tokens: Tokens): Session {
+  const who = saveSession(tokens.access_token!)!;
+  sharedStorage[next(who)] = randomId();
   return who;
 }
 
-/** renew gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
-export function renew(who = session()): Promise<string> {
+/** refreshToken gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
+export function refreshToken(who = session()): Promise<string> {
   const name = next(who);
-  const signedIn = shelf[name];
+  const signedIn = sharedStorage[name];
   const ask = async () => {
-    const shelved = shelf[name] ?? random();
-    const request_id = await unanswered(name, shelved).catch(() => shelved);
+    const storedId = sharedStorage[name] ?? randomId();
+    const request_id = await unanswered(name, storedId).catch(() => storedId);
     const { tokens } = await post('SignIn.Refresh', {
       installation: { ...installation(), tenant: who?.tenant },
       user_id: who?.user,
       request_id,
     });
     await dropId(name);
-    if (signedIn && !shelf[name]) throw new Refused('unauthorized', ''); // They have signed out meanwhile.
-    return take(tokens!).token;
+    if (signedIn && !sharedStorage[name]) throw new ApiError('unauthorized', ''); // They have signed out meanwhile.
+    return acceptTokens(tokens!).token;
   };
   return navigator.locks?.request(name, ask) ?? ask();
 }
@@ -96,30 +96,30 @@ async function unanswered(name: string, id: string): Promise<string> {
 const dropId = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.
 
 function dropMark(name: string) {
-  delete shelf[name];
+  delete sharedStorage[name];
   void dropId(name);
 }
 
 /** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
 export async function dropCookie() {
   const mine = next();
-  if (renews()) await renew().catch(() => {});
+  if (canRefreshToken()) await refreshToken().catch(() => {});
   dropMark(mine);
 }
 
 /** A device that cannot reach the server for so long is signed out without it. */
-const patience = 2000;
+const signOutTimeout = 2000;
 
-/** leave signs this device out. If the server does not hear it, the cookie loses the secret that it needs. */
-export async function leave() {
-  const [mine, cookie] = [next(), renews()];
-  const told = knock('Devices.SignOut', { device_id: session()?.device })
+/** signOutDevice signs this device out. If the server does not hear it, the cookie loses the secret that it needs. */
+export async function signOutDevice() {
+  const [mine, cookie] = [next(), canRefreshToken()];
+  const told = httpCall('Devices.SignOut', { device_id: session()?.device })
     .then(dropCookie)
     .then(
       () => true,
-      (no: Refused) => no.code === 'unauthorized',
+      (no: ApiError) => no.code === 'unauthorized',
     );
-  if (!(await Promise.race([told, new Promise((resolve) => setTimeout(resolve, patience))])) && cookie)
-    delete shelf[secret];
+  if (!(await Promise.race([told, new Promise((resolve) => setTimeout(resolve, signOutTimeout))])) && cookie)
+    delete sharedStorage[secret];
   dropMark(mine);
 }

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { adopt, forget, keep, session } from './session.ts';
+import { adoptSession, clearSession, saveSession, session } from './session.ts';
 
 const base64 = (claims: object) =>
   btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(claims))))
@@ -20,14 +20,14 @@ function storage() {
 }
 
 beforeEach(() => {
-  forget();
+  clearSession();
   vi.stubGlobal('sessionStorage', storage());
   vi.stubGlobal('localStorage', storage());
 });
 
 test('a token and a link that has one sign somebody in', () => {
-  expect(keep(` ${token('ann')}\n`)?.user).toBe('ann');
-  expect(keep(`https://kith.example/#token=${token('мама')}`)).toMatchObject({
+  expect(saveSession(` ${token('ann')}\n`)?.user).toBe('ann');
+  expect(saveSession(`https://kith.example/#token=${token('мама')}`)).toMatchObject({
     user: 'мама',
     tenant: 'demo',
     device: 'phone',
@@ -36,38 +36,38 @@ test('a token and a link that has one sign somebody in', () => {
 });
 
 test('anything else does not, and changes nothing', () => {
-  keep(token('ann'));
+  saveSession(token('ann'));
   for (const text of ['', 'ann', 'https://kith.example/', 'a.b.c', `x.${base64({ tenant: 'demo' })}.y`])
-    expect(keep(text), text).toBeUndefined();
+    expect(saveSession(text), text).toBeUndefined();
   expect(session()?.user).toBe('ann');
 });
 
 test('a tab keeps its person, and a new one begins with the last', () => {
-  keep(token('ann'));
+  saveSession(token('ann'));
   const ann = sessionStorage;
   vi.stubGlobal('sessionStorage', storage());
   expect(session()?.user).toBe('ann');
-  keep(token('bob'));
+  saveSession(token('bob'));
   vi.stubGlobal('sessionStorage', ann);
   expect(session()?.user).toBe('ann');
-  forget();
+  clearSession();
   expect(session(), 'a sign-out leads into the account of another tab').toBeUndefined();
   vi.stubGlobal('sessionStorage', storage());
   expect(session()?.user).toBe('bob');
 });
 
 test('a link that the server refuses does not replace the last sign-in, also in a tab that has signed out', async () => {
-  keep(token('ann'));
+  saveSession(token('ann'));
   localStorage.setItem('kith-token', token('bob'));
-  forget();
+  clearSession();
   vi.stubGlobal('fetch', async () => ({ ok: false }));
-  expect(await adopt({ token: token('eve') } as never)).toBe(false);
+  expect(await adoptSession({ token: token('eve') } as never)).toBe(false);
 });
 
 test('without storage a sign-in lasts as long as the page', () => {
   vi.stubGlobal('sessionStorage', undefined);
-  keep(token('ann'));
+  saveSession(token('ann'));
   expect(session()?.user).toBe('ann');
-  forget();
+  clearSession();
   expect(session()).toBeUndefined();
 });

@@ -10,22 +10,22 @@ export interface Session {
   device: string;
 }
 
-/** takeLink takes the token of a sign-in link out of the address, so that it is in no history, and returns whose it is. */
-export function takeLink(back = ''): Session | undefined {
+/** consumeSignInLink takes the token of a sign-in link out of the address, so that it is in no history, and returns whose it is. */
+export function consumeSignInLink(back = ''): Session | undefined {
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
   if (!token) return undefined;
   history.replaceState(null, '', location.pathname + back);
   return within(token);
 }
 
-/** displaces says whether a session would take the place of another one, and not only renew it. */
-export function displaces(next: Session): boolean {
+/** replacesSession says whether a session would take the place of another one, and not only renew it. */
+export function replacesSession(next: Session): boolean {
   const now = session();
   return Boolean(now && (now.user !== next.user || now.tenant !== next.tenant || now.device !== next.device));
 }
 
-/** adopt keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
-export async function adopt({ token }: Session): Promise<boolean> {
+/** adoptSession keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
+export async function adoptSession({ token }: Session): Promise<boolean> {
   const accepted =
     !(session() ?? lastSession()) ||
     token === stored() ||
@@ -54,8 +54,8 @@ function lastSession() {
   }
 }
 
-/** keep signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
-export function keep(text: string): Session | undefined {
+/** saveSession signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
+export function saveSession(text: string): Session | undefined {
   const next = within(text);
   if (next) put(next.token);
   return next;
@@ -70,7 +70,7 @@ function markOf(token: string | null) {
   return `${place} ${who?.tenant} ${who?.user}`;
 }
 
-export function forget() {
+export function clearSession() {
   const mark = markOf(stored());
   memory = '';
   try {
@@ -134,6 +134,6 @@ function read(token: string): Session | undefined {
   }
 }
 
-/** random returns 128 bits. It also works on pages without TLS, where browsers have no randomUUID. */
-export const random = () =>
+/** randomId returns 128 bits. It also works on pages without TLS, where browsers have no randomUUID. */
+export const randomId = () =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

@@ -3,7 +3,7 @@
 import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
 import { language, t } from '../i18n/index.ts';
-import { exhausted, spend } from './throttle.ts';
+import { backOff, countRequest } from './throttle.ts';
 import type { Event, Methods, PersonItem } from './types.gen.ts';
 
 export type Method = keyof Methods;
@@ -31,8 +31,8 @@ const codes: Record<number, string> = {
 /** After these it helps to ask again; `lost` says that there was no answer at all. */
 const passing = new Set(['lost', 'exhausted', 'overloaded', 'unknown']);
 
-/** Refused is an answer that says no: a code for programs, and the server's sentence. */
-export class Refused extends Error {
+/** ApiError is an answer that says no: a code for programs, and the server's sentence. */
+export class ApiError extends Error {
   readonly code: string;
   readonly english: string; // As the server has said it, for screens that take a value out of it.
   constructor(code: string, sentence: string, english = sentence) {
@@ -45,26 +45,26 @@ export class Refused extends Error {
   }
 }
 
-/** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a meetup is an event on the screen. */
-export async function refusalOf(code: string, sentence: string): Promise<Refused> {
+/** toApiError is what the server has said, in the person's language if that can be loaded. What it calls a meetup is an event on the screen. */
+export async function toApiError(code: string, sentence: string): Promise<ApiError> {
   const to = language.value;
-  return new Refused(
+  return new ApiError(
     code,
     to === 'en'
       ? sentence.replace(/(\ba )?meetup/g, (_, a) => (a ? 'an event' : 'event'))
       : await import('../i18n/refusals.ts').then(
-          (m) => m.translated(sentence, to),
+          (m) => m.translateRefusal(sentence, to),
           () => sentence,
         ),
     sentence,
   );
 }
 
-/** open says whether the server hears us now. */
-export const open = signal(false);
+/** connected says whether the server hears us now. */
+export const connected = signal(false);
 
-/** ended is the code with which the server has closed the connection for good, or 0. */
-export const ended = signal(0);
+/** closeCode is the code with which the server has closed the connection for good, or 0. */
+export const closeCode = signal(0);
 
 /** What the server says by itself. */
 export interface Listener {
@@ -77,8 +77,8 @@ export interface Listener {
   behind(): void;
 }
 
-/** patience is how long a call waits, in ms. A page of a sync takes long on a slow network, and asking again only adds to it. */
-const patience = { connection: 5000, reply: 30_000 };
+/** timeouts is how long a call waits, in ms. A page of a sync takes long on a slow network, and asking again only adds to it. */
+const timeouts = { connection: 5000, reply: 30_000 };
 
 let client: Centrifuge | undefined;
 
@@ -91,15 +91,15 @@ export function connect(token: string, listener: Listener) {
   client = new Centrifuge(address(), {
     token,
     getToken,
-    data: device(),
-    timeout: patience.reply,
+    data: deviceInfo(),
+    timeout: timeouts.reply,
     minReconnectDelay: 300,
     maxReconnectDelay: 10_000,
   });
   let joining = false; // The channels of a new connection are being named.
   const events: Partial<ClientEvents> = {
     connected: () => {
-      open.value = joining = true;
+      connected.value = joining = true;
       setTimeout(() => {
         joining = false;
       });
@@ -114,17 +114,17 @@ export function connect(token: string, listener: Listener) {
     publication: (p) => gather(() => listener.event(p.channel, p.data)),
     message: (m) => gather(() => listener.signal(m.data)),
     connecting: () => {
-      open.value = false;
+      connected.value = false;
     },
     disconnected: (d) => {
       deliver();
-      open.value = false;
+      connected.value = false;
       if (d.code === tooSlow) client?.connect();
-      else ended.value ||= d.code;
+      else closeCode.value ||= d.code;
     },
   };
   for (const [name, hear] of Object.entries(events)) client.on(name as keyof ClientEvents, hear as () => void);
-  ended.value = 0;
+  closeCode.value = 0;
   client.connect();
 }
 
@@ -165,44 +165,44 @@ function deliver() {
 /** tooSlow is the code for a token that came too late. The SDK gives up, but a busy device or a bad network is enough for it. */
 const tooSlow = 3502;
 
-/** signedOut is the code for a device that was signed out on another one. */
-export const signedOut = 4502;
+/** codeSignedOut is the code for a device that was signed out on another one. */
+export const codeSignedOut = 4502;
 
-/** expired is the code for a token whose time is over. */
-export const expired = 109;
+/** codeExpired is the code for a token whose time is over. */
+export const codeExpired = 109;
 
 /** getToken is called when a token ends. After an error the SDK tries again; without a token it stops. */
 async function getToken(): Promise<string> {
-  const { renew, renews } = await import('./http.ts');
+  const { refreshToken, canRefreshToken } = await import('./http.ts');
   const end = (code: number) => {
-    ended.value = code;
+    closeCode.value = code;
     return '';
   };
-  return !renews()
-    ? end(expired)
-    : renew().catch((no: Refused) => {
+  return !canRefreshToken()
+    ? end(codeExpired)
+    : refreshToken().catch((no: ApiError) => {
         if (no.code !== 'unauthorized') throw no;
-        return end(signedOut);
+        return end(codeSignedOut);
       });
 }
 
-/** hangUp closes the connection for good. */
-export function hangUp() {
+/** disconnect closes the connection for good. */
+export function disconnect() {
   client?.disconnect();
   client = undefined;
 }
 
-/** call asks the server for something. It throws a Refused. */
+/** call asks the server for something. It throws an ApiError. */
 export async function call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
-  if (!client) throw new Refused('lost', t.offline);
+  if (!client) throw new ApiError('lost', t.offline);
   try {
-    if (!open.value) await client.ready(patience.connection);
-    if (!('request_id' in request)) spend();
+    if (!connected.value) await client.ready(timeouts.connection);
+    if (!('request_id' in request)) countRequest();
     return (await inTurn(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
-    if (codes[code] === 'exhausted') exhausted();
-    throw code < 100 ? new Refused('lost', t.offline) : await refusalOf(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
+    if (codes[code] === 'exhausted') backOff();
+    throw code < 100 ? new ApiError('lost', t.offline) : await toApiError(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
   } finally {
     deliver();
     replied = true;
@@ -255,8 +255,8 @@ export function watch(conversation: number, listener: Listener, began: () => voi
   return () => setTimeout(leave, lingering);
 }
 
-/** look hears the card of a person, and each later one, until the returned function is called or the server refuses. */
-export function look(
+/** watchPerson hears the card of a person, and each later one, until the returned function is called or the server refuses. */
+export function watchPerson(
   id: string,
   conversation: number | undefined,
   hear: (card: PersonItem) => void,
@@ -280,8 +280,8 @@ export function look(
 /** address is where the socket is: where the page came from. */
 const address = () => `${location.origin.replace('http', 'ws')}/connection/websocket`;
 
-/** device says what people see of this browser in their list of devices. */
-export function device() {
+/** deviceInfo says what people see of this browser in their list of devices. */
+export function deviceInfo() {
   const agent = navigator.userAgent;
   const first = (names: string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'OPR', 'Firefox', 'Chrome', 'Safari']) ?? 'Browser';

@@ -8,18 +8,18 @@ let paidAt = 0;
 let timer: ReturnType<typeof setTimeout> | undefined;
 const waiting = new Map<unknown, () => unknown>();
 
-/** spend counts a question. */
-export function spend() {
+/** countRequest counts a question. */
+export function countRequest() {
   const now = performance.now();
   if (paidAt < now + burst + longest) paidAt = Math.max(paidAt, now) + cost;
 }
 
-export function exhausted() {
+export function backOff() {
   paidAt = performance.now() + burst + rest;
 }
 
-/** paced asks now, or in its turn. Of those that wait with the same key, only the last is asked. Others must not be able to make up keys. */
-export function paced(ask: () => unknown, key: unknown = ask) {
+/** throttled asks now, or in its turn. Of those that wait with the same key, only the last is asked. Others must not be able to make up keys. */
+export function throttled(ask: () => unknown, key: unknown = ask) {
   waiting.set(key, ask);
   if (!timer) next();
 }

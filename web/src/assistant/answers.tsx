@@ -5,84 +5,84 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { AnswerReceipt, GeneratedEnding } from '../api/types.gen.ts';
-import { Face, hue, PersonFace } from '../ui/avatar.tsx';
+import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
+import { UserBadge } from '../ui/badge.tsx';
 import { Quote } from '../messages/bubble.tsx';
 import { draftIn } from '../messages/drafts.ts';
 import { toAsk } from '../route.ts';
 import { isAssistant, moderates, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { blocksOf, citedIn } from './markdown.ts';
-import { growing, stop, useGrowing } from './streaming.ts';
-import { addressed } from './entry.tsx';
-import type { Growing } from './chunks.ts';
+import { parseBlocks, citationsIn } from './markdown.ts';
+import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
+import { mentionedAssistant } from './entry.tsx';
+import type { PartialAnswer } from './chunks.ts';
 import { Prose } from './prose.tsx';
-import { handover, Receipt, useReceipt } from './receipt.tsx';
-import { say } from './strings.ts';
+import { handoverMs, Receipt, useReceipt } from './receipt.tsx';
+import { strings } from './strings.ts';
 
 /** watched has the texts that were on the screen a moment ago, by conversation and question. */
 const watched = new Map<string, string>();
 
-/** Open stands at the end of a log. */
-export function Open({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
+/** OpenAnswers stands at the end of a log. */
+export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const conversation = d.conversation_id!;
-  const open = useGrowing(conversation).filter(
+  const open = useStreamingAnswers(conversation).filter(
     (a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question),
   );
   const { entities, reply_seq } = draftIn(conversation);
-  const to = !d.peer && (addressed(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
+  const to = !d.peer && (mentionedAssistant(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
   return (
     <>
       {open.map((a) => (
-        <Streamed
+        <StreamingAnswer
           key={a.question}
           dialog={d}
           answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }}
         />
       ))}
-      {to && <Lazy load={() => import('./group.tsx')} what="Addressing" props={{ dialog: d, id: to }} quiet />}
+      {to && <Lazy load={() => import('./group.tsx')} what="MentionNotice" props={{ dialog: d, id: to }} quiet />}
     </>
   );
 }
 
-/** Streamed does not announce its pieces to screen readers. They hear that an answer is coming, and then its message. */
-function Streamed({
+/** StreamingAnswer does not announce its pieces to screen readers. They hear that an answer is coming, and then its message. */
+function StreamingAnswer({
   dialog: d,
   answer: { question, assistant, asker, attempt, text },
 }: {
   dialog: Dialog;
-  answer: Growing;
+  answer: PartialAnswer;
 }) {
   const conversation = d.conversation_id!;
   const name = nameOf(person(assistant));
   const key = `${conversation} ${question}`;
   watched.set(key, text);
-  useEffect(() => () => void setTimeout(() => watched.delete(key), handover), []);
+  useEffect(() => () => void setTimeout(() => watched.delete(key), handoverMs), []);
   return (
     <li class={d.peer ? 'turn alone' : 'turn'}>
       {!d.peer && (
         <span class="whose">
-          <PersonFace id={assistant} size={34} />
+          <PersonAvatar id={assistant} size={34} />
         </span>
       )}
       <div class="says">
         <div class="bubble growing">
-          <span class="sr">{say.isAnswering(name)}</span>
+          <span class="sr">{strings.isAnswering(name)}</span>
           <div aria-live="off">
             {!d.peer && (
               <span class="by" style={{ '--h': hue(assistant) }}>
                 <span class="cut">{name}</span>
-                <Mark of={person(assistant)} />
+                <UserBadge of={person(assistant)} />
               </span>
             )}
             <Quote conversation={conversation} message={{ reply_to: question }} />
             {text ? (
-              <Cited key={attempt} conversation={conversation} question={question} seq={question} text={text} />
+              <CitedAnswer key={attempt} conversation={conversation} question={question} seq={question} text={text} />
             ) : (
               <Text text="" receipt={null}>
                 <p class="dots">
@@ -108,7 +108,7 @@ function Streamed({
 
 export function Stop({
   conversation,
-  questions = growing(conversation).value.map((a) => a.question),
+  questions = streamingAnswers(conversation).value.map((a) => a.question),
 }: {
   conversation: number;
   questions?: readonly number[];
@@ -122,13 +122,13 @@ export function Stop({
   return (
     <button type="button" class="button stop" onClick={press}>
       <i />
-      {say.stop}
+      {strings.stop}
     </button>
   );
 }
 
-/** Generated is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
-export function Generated({ conversation, message: { seq, by, body } }: { conversation: number; message: Message }) {
+/** GeneratedMessage is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
+export function GeneratedMessage({ conversation, message: { seq, by, body } }: { conversation: number; message: Message }) {
   const { ending, notice, more, care } = body.generated!;
   const own = isAssistant(by) && !body.forwarded;
   const begins = body.content?.text?.text ?? '';
@@ -140,7 +140,7 @@ export function Generated({ conversation, message: { seq, by, body } }: { conver
     own && more ? watched.get(`${conversation} ${question}`) : undefined,
   );
   const [near, end] = useNear(watched.has(`${conversation} ${question}`));
-  const known = ending && ending in say.endings; // Of a newer ending, the server's own sentence is shown.
+  const known = ending && ending in strings.endings; // Of a newer ending, the server's own sentence is shown.
   const shown = notice && known ? '' : text;
   const after = (
     <>
@@ -149,24 +149,24 @@ export function Generated({ conversation, message: { seq, by, body } }: { conver
         (own ? (
           <p>
             <button class="button little" tabIndex={-1} onClick={readOn}>
-              {say.readOn}
+              {strings.readOn}
             </button>
           </p>
         ) : (
-          <p class="small soft">{say.onlyBeginning}</p>
+          <p class="small soft">{strings.onlyBeginning}</p>
         ))}
       {known && (
-        <Ended ending={ending as Ending} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />
+        <FinishNotice ending={ending as FinishReason} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />
       )}
-      {care && ending !== 'SELF_HARM' && <Care title={say.inCase} />}
+      {care && ending !== 'SELF_HARM' && <CrisisNotice title={strings.inCase} />}
     </>
   );
   return (
     <div ref={end}>
       {own && near ? (
-        <Cited conversation={conversation} question={question} seq={seq} text={shown}>
+        <CitedAnswer conversation={conversation} question={question} seq={seq} text={shown}>
           {after}
-        </Cited>
+        </CitedAnswer>
       ) : (
         <Text text={shown} receipt={own ? undefined : null}>
           {after}
@@ -206,7 +206,7 @@ function useWhole(conversation_id: number, seq: number, begins: string, seen?: s
       }
       whole.value = all;
     } catch (no) {
-      refusal.value = (no as Error).message;
+      lastError.value = (no as Error).message;
     }
   };
   useEffect(() => {
@@ -215,29 +215,29 @@ function useWhole(conversation_id: number, seq: number, begins: string, seen?: s
   return [whole.value || begins, () => void readOn()] as const;
 }
 
-interface Shown {
+interface AnswerProps {
   text: string;
   children?: ComponentChildren;
 }
 
-const Cited = ({
+const CitedAnswer = ({
   conversation,
   question,
   seq,
   ...shown
-}: Shown & { conversation: number; question: number; seq: number }) => (
+}: AnswerProps & { conversation: number; question: number; seq: number }) => (
   <Text {...shown} receipt={useReceipt(conversation, question, seq)} />
 );
 
 const none = [] as const;
 
 /** Text has a receipt that is undefined while it is being asked for, and null if there is none for this reader. */
-function Text({ text, receipt, children }: Shown & { receipt: AnswerReceipt | null | undefined }) {
-  const blocks = useMemo(() => blocksOf(text), [text]);
-  const cited = useMemo(() => citedIn(blocks), [blocks]);
+function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
+  const blocks = useMemo(() => parseBlocks(text), [text]);
+  const cited = useMemo(() => citationsIn(blocks), [blocks]);
   return (
     <div class="answered">
-      <Face id="assistant~" name="" size={32} />
+      <Avatar id="assistant~" name="" size={32} />
       {text && (
         <div class="prose">
           <Prose blocks={blocks} sources={receipt === undefined ? undefined : (receipt?.sources ?? none)} />
@@ -253,37 +253,37 @@ function Text({ text, receipt, children }: Shown & { receipt: AnswerReceipt | nu
   );
 }
 
-type Ending = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
+type FinishReason = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
 
 /** helplines lists the free lines of each country. It is only a link: nothing is fetched from there. */
 const helplines = 'https://findahelpline.com';
 
-const Care = ({ title }: { title: string }) => (
+const CrisisNotice = ({ title }: { title: string }) => (
   <div class="care" role="note">
     <Icon name="heart" />
     <div>
       <b>{title}</b>
-      <p>{say.care}</p>
+      <p>{strings.care}</p>
       <p>
         <a href={helplines} target="_blank" rel="noopener noreferrer">
-          {say.findHelp} (findahelpline.com)
+          {strings.findHelp} (findahelpline.com)
         </a>
       </p>
     </div>
   </div>
 );
 
-/** Ended says why an answer is not complete. askedOf is the assistant, if the person has asked it themselves. */
-function Ended({ ending, askedOf }: { ending: Ending; askedOf?: string }) {
-  if (ending === 'SELF_HARM') return <Care title={say.endings.SELF_HARM} />;
+/** FinishNotice says why an answer is not complete. askedOf is the assistant, if the person has asked it themselves. */
+function FinishNotice({ ending, askedOf }: { ending: FinishReason; askedOf?: string }) {
+  if (ending === 'SELF_HARM') return <CrisisNotice title={strings.endings.SELF_HARM} />;
   return (
     <p class="ended">
       <Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
       <span>
-        {say.endings[ending]}{' '}
+        {strings.endings[ending]}{' '}
         {askedOf && ending === 'REFUSED' && (
           <a href={toAsk(askedOf)} tabIndex={-1}>
-            {say.askAlone}
+            {strings.askAlone}
           </a>
         )}
       </span>

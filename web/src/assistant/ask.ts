@@ -1,48 +1,48 @@
 // Lets other screens put a question to an assistant.
 
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { GrantRequest } from '../api/types.gen.ts';
 import { closeSheet } from '../ui/sheet.tsx';
-import { go, toAsk } from '../route.ts';
+import { navigate, toAsk } from '../route.ts';
 import { lastSeq } from '../store/log.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
-import { soon } from '../store/sync.ts';
-import { reader } from './catalog.ts';
+import { scheduleSync } from '../store/sync.ts';
+import { assistantForScope } from './catalog.ts';
 
-export type About = Omit<GrantRequest, 'assistant' | 'seconds'>;
+export type GrantScope = Omit<GrantRequest, 'assistant' | 'seconds'>;
 
 /** asking keeps a double click from being two questions, of which the second would have no grant. */
 let asking = false;
 
 /** askAbout asks for the consent if it is missing, grants something for one question, opens the talk and sends the question. The page shows what is refused. */
-export async function askAbout(grant: About, question: string) {
+export async function askAbout(grant: GrantScope, question: string) {
   if (asking) return;
   asking = true;
   try {
     const { assistants = [], agreed } = await call('Assistants.List', {});
-    const assistant = reader(grant.scope, assistants)?.user_id;
-    if (!assistant) return go(toAsk());
+    const assistant = assistantForScope(grant.scope, assistants)?.user_id;
+    if (!assistant) return navigate(toAsk());
     if (!agreed) return (await import('./consent.tsx')).askConsent(() => void askAbout(grant, question));
-    const conversation_id = await talkWith(assistant);
+    const conversation_id = await openAssistantChat(assistant);
     await call('Assistants.Grant', { ...grant, assistant });
     closeSheet();
-    go(toAsk(assistant));
-    void post(
+    navigate(toAsk(assistant));
+    void enqueue(
       'Messages.Send',
       { conversation_id, content: { text: { text: question } } },
       { since: lastSeq(log(conversation_id).value) ?? 0 },
     );
   } catch (no) {
-    refusal.value = (no as Refused).message;
+    lastError.value = (no as ApiError).message;
   } finally {
     asking = false;
   }
 }
 
-/** talkWith returns the direct with an assistant, which is soon in the list. */
-export async function talkWith(user_id: string): Promise<number> {
+/** openAssistantChat returns the direct with an assistant, which is soon in the list. */
+export async function openAssistantChat(user_id: string): Promise<number> {
   const { conversation_id = 0 } = await call('Directs.Open', { user_id });
-  soon();
+  scheduleSync();
   return conversation_id;
 }

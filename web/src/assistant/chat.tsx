@@ -1,54 +1,54 @@
 // The talk with an assistant, with what it can read beside it. It is a direct like any other, so it is also among the chats.
 
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { AssistantItem } from '../api/types.gen.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { markUnread } from '../dialogs/menu.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { Choosing } from '../messages/selection-bar.tsx';
-import { chosenIn } from '../messages/selection.ts';
+import { SelectionBar } from '../messages/selection-bar.tsx';
+import { selectedIn } from '../messages/selection.ts';
 import { Composer } from '../messages/composer.tsx';
-import { draftIn, longest } from '../messages/drafts.ts';
+import { draftIn, maxTextLength } from '../messages/drafts.ts';
 import { History } from '../messages/history.tsx';
-import { PinnedLine } from '../messages/pins.tsx';
+import { PinnedBar } from '../messages/pins.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { isMessage } from '../store/log.ts';
-import { post, refusal } from '../store/outbox.ts';
-import { saidIn } from '../store/pending-messages.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
+import { pendingMessages } from '../store/pending-messages.ts';
 import { log, nameOf, person } from '../store/state.ts';
-import { number, t } from '../i18n/index.ts';
-import { talkWith } from './ask.ts';
+import { formatNumber, t } from '../i18n/index.ts';
+import { openAssistantChat } from './ask.ts';
 import { Stop } from './answers.tsx';
-import { Consent, askConsent, where } from './consent.tsx';
-import { Reading, useGrants } from './grants.tsx';
-import { growing } from './streaming.ts';
-import { assistant, offered } from './catalog.ts';
-import { answers } from './entry.tsx';
-import { say } from './strings.ts';
+import { Consent, askConsent, modelLocation } from './consent.tsx';
+import { GrantList, useGrants } from './grants.tsx';
+import { streamingAnswers } from './streaming.ts';
+import { assistant, catalog } from './catalog.ts';
+import { answersModule } from './entry.tsx';
+import { strings } from './strings.ts';
 
 /** From so few questions on, the person is told how many are left. */
 const few = 5;
 
-/** Talk leads up to the list from which it was opened. */
-export function Talk({ id, seq, up }: { id: string; seq?: number; up: string }) {
+/** AssistantChat leads up to the list from which it was opened. */
+export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: string }) {
   const [a, d] = [assistant(id), directWith(id)];
   const name = a?.name ?? nameOf(person(id));
-  const agreed = offered.value?.agreed;
+  const agreed = catalog.value?.agreed;
   useEffect(() => {
     if (d) markUnread(d, false);
-    else if (a && agreed && open.value)
-      talkWith(id).catch((no: Error) => {
-        refusal.value = no.message;
+    else if (a && agreed && connected.value)
+      openAssistantChat(id).catch((no: Error) => {
+        lastError.value = no.message;
       });
-  }, [Boolean(a), Boolean(d), agreed, open.value]);
+  }, [Boolean(a), Boolean(d), agreed, connected.value]);
   const conversation = d?.conversation_id ?? 0;
-  const begun = d && (d.state?.last || log(conversation).value.rows.some(isMessage) || saidIn(conversation).length > 0);
-  const chosen = chosenIn(conversation);
-  const drawable = answers(); // It is asked for before the first question.
+  const begun = d && (d.state?.last || log(conversation).value.rows.some(isMessage) || pendingMessages(conversation).length > 0);
+  const chosen = selectedIn(conversation);
+  const drawable = answersModule(); // It is asked for before the first question.
   return (
     <div class="asking">
       <section class={chosen ? 'talk choosing' : 'talk'} aria-label={name}>
@@ -57,24 +57,24 @@ export function Talk({ id, seq, up }: { id: string; seq?: number; up: string }) 
             <Icon name="back" />
           </a>
           <button class="title grow" onClick={() => void openPerson(id)}>
-            <PersonFace id={id} size={38} />
+            <PersonAvatar id={id} size={38} />
             <span class="grow">
               <h1 class="who">
                 <span class="cut" dir="auto">
                   {name}
                 </span>
               </h1>
-              <p class="small soft cut">{a && where(a)}</p>
+              <p class="small soft cut">{a && modelLocation(a)}</p>
             </span>
           </button>
-          {a && <CanRead assistant={a} />}
+          {a && <GrantsButton assistant={a} />}
           {begun && (
-            <button class="icon" aria-label={say.afresh} title={say.afresh} onClick={() => askAfresh(conversation)}>
+            <button class="icon" aria-label={strings.afresh} title={strings.afresh} onClick={() => askAfresh(conversation)}>
               <Icon name="bin" />
             </button>
           )}
         </header>
-        {begun && <PinnedLine conversation={conversation} />}
+        {begun && <PinnedBar conversation={conversation} />}
         {begun && drawable ? (
           <History dialog={d} seq={seq} />
         ) : (
@@ -83,60 +83,60 @@ export function Talk({ id, seq, up }: { id: string; seq?: number; up: string }) 
           </div>
         )}
         {chosen ? (
-          <Choosing dialog={d!} messages={chosen} />
-        ) : !offered.value ? null : !a ? (
-          <p class="closed small soft">{say.gone}</p>
+          <SelectionBar dialog={d!} messages={chosen} />
+        ) : !catalog.value ? null : !a ? (
+          <p class="closed small soft">{strings.gone}</p>
         ) : agreed ? (
-          d && <Asking dialog={d} />
+          d && <QuestionComposer dialog={d} />
         ) : (
           begun && (
             <div class="side-note">
-              <p>{say.agreeFirst(name)}</p>
+              <p>{strings.agreeFirst(name)}</p>
               <button class="button main" onClick={() => askConsent()}>
-                {say.seeWhat}
+                {strings.seeWhat}
               </button>
             </div>
           )
         )}
       </section>
       {a && (
-        <aside class="may" aria-label={say.canRead}>
-          <h2>{say.canRead}</h2>
-          <Reading assistant={a} />
+        <aside class="may" aria-label={strings.canRead}>
+          <h2>{strings.canRead}</h2>
+          <GrantList assistant={a} />
         </aside>
       )}
     </div>
   );
 }
 
-/** CanRead opens the column beside the talk where there is no room for it. */
-function CanRead({ assistant: a }: { assistant: AssistantItem }) {
+/** GrantsButton opens the column beside the talk where there is no room for it. */
+function GrantsButton({ assistant: a }: { assistant: AssistantItem }) {
   const n = useGrants(a.user_id).length;
   const show = () =>
     openSheet(() => (
-      <Sheet title={say.canRead}>
+      <Sheet title={strings.canRead}>
         <div class="may scroll">
-          <Reading assistant={a} back={show} />
+          <GrantList assistant={a} back={show} />
         </div>
       </Sheet>
     ));
   return (
     <button class="button little can-read" aria-haspopup="dialog" onClick={show}>
-      {say.canRead}
-      <span class={n ? 'badge' : 'soft'}>{number(n)}</span>
+      {strings.canRead}
+      <span class={n ? 'badge' : 'soft'}>{formatNumber(n)}</span>
     </button>
   );
 }
 
 const askAfresh = (conversation_id: number) =>
-  confirm(say.afreshAsk, say.afreshSays, say.afresh, () => void post('Directs.Clear', { conversation_id }));
+  confirm(strings.afreshAsk, strings.afreshSays, strings.afresh, () => void enqueue('Directs.Clear', { conversation_id }));
 
 function Welcome({ assistant: a }: { assistant: AssistantItem }) {
-  const agreed = offered.value?.agreed;
+  const agreed = catalog.value?.agreed;
   return (
     <div>
-      <PersonFace id={a.user_id!} size={64} />
-      <h2>{agreed ? say.askAnything(a.name ?? '') : say.beforeYouAsk}</h2>
+      <PersonAvatar id={a.user_id!} size={64} />
+      <h2>{agreed ? strings.askAnything(a.name ?? '') : strings.beforeYouAsk}</h2>
       {a.about && (
         <p class="soft" dir="auto">
           {a.about}
@@ -144,7 +144,7 @@ function Welcome({ assistant: a }: { assistant: AssistantItem }) {
       )}
       {agreed ? (
         <p class="small faint">
-          {say.readsNothingYet} {say.mayErr}
+          {strings.readsNothingYet} {strings.mayErr}
         </p>
       ) : (
         <Consent />
@@ -153,25 +153,25 @@ function Welcome({ assistant: a }: { assistant: AssistantItem }) {
   );
 }
 
-function Asking({ dialog: d }: { dialog: Dialog }) {
+function QuestionComposer({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
-  const left = offered.value?.questions_left ?? 0;
-  const long = (draftIn(conversation).text?.length ?? 0) > longest; // In several messages it would be several questions.
+  const left = catalog.value?.questions_left ?? 0;
+  const long = (draftIn(conversation).text?.length ?? 0) > maxTextLength; // In several messages it would be several questions.
   return (
     <>
       <p class="typing" role="status">
         {long ? (
-          <span class="wrong">{say.tooLong(longest)}</span>
+          <span class="wrong">{strings.tooLong(maxTextLength)}</span>
         ) : (
-          left <= few && (left ? say.fewLeft(left) : say.noneLeft)
+          left <= few && (left ? strings.fewLeft(left) : strings.noneLeft)
         )}
       </p>
       <Composer
         dialog={d}
         asks={{
-          hint: say.askHint,
+          hint: strings.askHint,
           held: long,
-          stop: growing(conversation).value.length > 0 && <Stop conversation={conversation} />,
+          stop: streamingAnswers(conversation).value.length > 0 && <Stop conversation={conversation} />,
         }}
       />
     </>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { hasGap, withPiece, type Growing } from './chunks.ts';
+import { hasGap, applyChunk, type PartialAnswer } from './chunks.ts';
 
 const after = (...pieces: [attempt: number, offset: number, text: string][]) =>
-  pieces.reduce<Growing>((a, [attempt, offset, text]) => withPiece(a, { attempt, offset, text }), {
+  pieces.reduce<PartialAnswer>((a, [attempt, offset, text]) => applyChunk(a, { attempt, offset, text }), {
     question: 1,
     assistant: 'a',
     attempt: 0,
@@ -17,8 +17,8 @@ test('pieces that repeat or overlap add only what is new', () => {
 test('a lost piece leaves a gap until the text has come', () => {
   const lost = after([1, 0, 'ab'], [1, 4, 'ef']);
   expect([lost.text, hasGap(lost)]).toEqual(['ab', true]);
-  expect(hasGap(withPiece(lost, { attempt: 1, offset: 0, text: 'abcd' }))).toBe(true);
-  expect(withPiece(lost, { attempt: 1, offset: 1, text: 'bcdef' })).toMatchObject({ text: 'abcdef', length: 6 });
+  expect(hasGap(applyChunk(lost, { attempt: 1, offset: 0, text: 'abcd' }))).toBe(true);
+  expect(applyChunk(lost, { attempt: 1, offset: 1, text: 'bcdef' })).toMatchObject({ text: 'abcdef', length: 6 });
 });
 
 test('a new attempt begins again, and the one before adds nothing to it', () => {

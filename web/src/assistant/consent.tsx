@@ -1,20 +1,20 @@
 // What a person agrees to before their first question: who gets what.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { AssistantItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { hostOf } from '../messages/spans.ts';
-import { random } from '../api/session.ts';
+import { randomId } from '../api/session.ts';
 import { t } from '../i18n/index.ts';
-import { assistants, offered, purpose } from './catalog.ts';
-import { say } from './strings.ts';
+import { assistants, catalog, purpose } from './catalog.ts';
+import { strings } from './strings.ts';
 
 /** askConsent goes on only if the person agrees. */
 export const askConsent = (then?: () => void) =>
   openSheet(() => (
-    <Sheet title={say.beforeYouAsk}>
+    <Sheet title={strings.beforeYouAsk}>
       <div class="scroll pad">
         <Consent
           done={() => {
@@ -27,9 +27,9 @@ export const askConsent = (then?: () => void) =>
     </Sheet>
   ));
 
-/** where says where the model of an assistant runs. */
-export const where = (a: AssistantItem) =>
-  a.local ? say.runsHere(a.model ?? '') : say.runsAt(a.model ?? '', a.provider ?? '');
+/** modelLocation says where the model of an assistant runs. */
+export const modelLocation = (a: AssistantItem) =>
+  a.local ? strings.runsHere(a.model ?? '') : strings.runsAt(a.model ?? '', a.provider ?? '');
 
 /** Consent names all assistants, because it holds for all. */
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
@@ -39,14 +39,14 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
     try {
       const { consents } = await call('Consents.List', {});
       await call('Consents.Give', {
-        request_id: random(),
+        request_id: randomId(),
         purpose,
         version: consents?.find((c) => c.purpose === purpose)?.version,
       });
-      offered.refresh();
+      catalog.refresh();
       done?.();
     } catch (no) {
-      refused.value = (no as Refused).message;
+      refused.value = (no as ApiError).message;
     }
     busy.value = false;
   };
@@ -57,31 +57,31 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
           <li key={a.user_id}>
             <Icon name={a.local ? 'shield' : 'share'} />
             <span>
-              <b>{a.local ? say.getsHere(a.name ?? '') : say.gets(a.name ?? '', a.provider ?? '')}</b>
+              <b>{a.local ? strings.getsHere(a.name ?? '') : strings.gets(a.name ?? '', a.provider ?? '')}</b>
               <br />
               <span class="small soft">
-                {where(a)} <Policy of={a} />
+                {modelLocation(a)} <Policy of={a} />
               </span>
             </span>
           </li>
         ))}
         <li>
           <Icon name="chats" />
-          <span>{say.whatItGets}</span>
+          <span>{strings.whatItGets}</span>
         </li>
         <li>
           <Icon name="lock" />
-          <span>{say.neverGets}</span>
+          <span>{strings.neverGets}</span>
         </li>
         <li>
           <Icon name="eye" />
           <span>
-            {say.reviewed} {say.recorded(offered.value?.record_days ?? 0)}
+            {strings.reviewed} {strings.recorded(catalog.value?.record_days ?? 0)}
           </span>
         </li>
       </ul>
       <p class="small soft">
-        {say.mayErr} {say.withdrawAnyTime}
+        {strings.mayErr} {strings.withdrawAnyTime}
       </p>
       {refused.value && (
         <p class="small wrong" role="alert">
@@ -96,10 +96,10 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         )}
         <button
           class="button main"
-          disabled={busy.value || !open.value || !assistants().length}
+          disabled={busy.value || !connected.value || !assistants().length}
           onClick={() => void agree()}
         >
-          {say.agree}
+          {strings.agree}
         </button>
       </footer>
     </div>
@@ -109,6 +109,6 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
 export const Policy = ({ of: { privacy = '' } }: { of: AssistantItem }) =>
   hostOf(privacy) ? (
     <a class="policy" href={privacy} target="_blank" rel="noopener noreferrer">
-      {say.policy}
+      {strings.policy}
     </a>
   ) : null;

@@ -8,8 +8,8 @@ import type { Message } from '../store/log.ts';
 
 const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
 
-/** answers returns what draws answers, once it is loaded. Lazy would not do: it leaves a message empty for a moment. */
-export function answers() {
+/** answersModule returns what draws answers, once it is loaded. Lazy would not do: it leaves a message empty for a moment. */
+export function answersModule() {
   if (!loaded.value)
     import('./answers.tsx').then(
       (m) => {
@@ -20,16 +20,16 @@ export function answers() {
   return loaded.value;
 }
 
-/** addressed returns the assistant that a text mentions. */
-export const addressed = (entities?: readonly TextEntity[]) =>
+/** mentionedAssistant returns the assistant that a text mentions. */
+export const mentionedAssistant = (entities?: readonly TextEntity[]) =>
   entities?.find((e) => e.type === 'mention' && isAssistant(e.value))?.value;
 
 /** Answers are those that are still growing. Nothing is loaded or asked in a chat in which no assistant takes part. */
 export function Answers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const takesPart =
     isAssistant(d.peer) ||
-    addressed(draftIn(d.conversation_id!).entities) ||
-    rows.some((m) => isAssistant(m.by) || addressed(m.body.content?.text?.entities));
-  const Open = takesPart && answers()?.Open;
+    mentionedAssistant(draftIn(d.conversation_id!).entities) ||
+    rows.some((m) => isAssistant(m.by) || mentionedAssistant(m.body.content?.text?.entities));
+  const Open = takesPart && answersModule()?.OpenAnswers;
   return Open ? <Open dialog={d} rows={rows} /> : null;
 }

@@ -2,27 +2,27 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { AssistantItem, Grant, GrantRequest } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { oneStop, toList } from '../ui/keyboard.ts';
-import { ChatFace } from '../ui/avatar.tsx';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { Choice } from '../ui/rows.tsx';
+import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { isMinor } from '../people/minor.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { mine } from '../store/resource.ts';
-import { refusal } from '../store/outbox.ts';
+import { userResource } from '../store/resource.ts';
+import { lastError } from '../store/outbox.ts';
 import { archived, chats, dialog, tribes } from '../store/state.ts';
-import { onDevice, serverNow } from '../store/time.ts';
-import { ahead, dated, lasting, t } from '../i18n/index.ts';
+import { toDeviceDelay, serverNow } from '../store/time.ts';
+import { formatFutureTime, formatShortDate, formatDuration, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
-import { Policy, where } from './consent.tsx';
-import { offered } from './catalog.ts';
-import { say } from './strings.ts';
+import { Policy, modelLocation } from './consent.tsx';
+import { catalog } from './catalog.ts';
+import { strings } from './strings.ts';
 
-const grants = mine<readonly Grant[]>({
+const grants = userResource<readonly Grant[]>({
   key: 'grants',
   first: [],
   events: ['GrantsChanged', 'ConsentWithdrawn'],
@@ -39,7 +39,7 @@ export function useGrants(assistant?: string): Grant[] {
   const valid = grants.value.filter((g) => g.assistant === assistant && g.until! > serverNow());
   const next = Math.min(serverNow() + day * 1000, ...valid.map((g) => g.until!));
   useEffect(() => {
-    const timer = setTimeout(() => turn.value++, onDevice(next - serverNow()));
+    const timer = setTimeout(() => turn.value++, toDeviceDelay(next - serverNow()));
     return () => clearTimeout(timer);
   }, [grants.value, turn.value]);
   return valid;
@@ -51,58 +51,58 @@ const grant = (request: GrantRequest) => call('Assistants.Grant', request).then(
 /** revoke does: who is offline takes it back as soon as the server can be reached. */
 export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', { id }).catch(() => {}); // The page shows the server's sentence.
 
-export const untilWhen = (g: Grant) => (g.once ? say.nextQuestion : say.until(ahead(g.until!)));
-export const range = ({ since, before }: Grant) =>
-  before ? say.between(since ? dated(since) : '…', dated(before)) : since ? say.since(dated(since)) : say.latest;
+export const expiryLabel = (g: Grant) => (g.once ? strings.nextQuestion : strings.until(formatFutureTime(g.until!)));
+export const rangeLabel = ({ since, before }: Grant) =>
+  before ? strings.between(since ? formatShortDate(since) : '…', formatShortDate(before)) : since ? strings.since(formatShortDate(since)) : strings.latest;
 
 const aboutMe = { TAGS: 'star', AREA: 'place', RECOMMENDATIONS: 'tribes' } as const;
-type AboutMe = keyof typeof aboutMe;
+type PersonalScope = keyof typeof aboutMe;
 
-/** Reading is the list of what it can read. back opens again the sheet in which it stands. */
-export function Reading({ assistant: a, back }: { assistant: AssistantItem; back?: () => void }) {
+/** GrantList is the list of what it can read. back opens again the sheet in which it stands. */
+export function GrantList({ assistant: a, back }: { assistant: AssistantItem; back?: () => void }) {
   const all = useGrants(a.user_id);
-  const { questions_left = 0, questions_per_day = 0 } = offered.value ?? {};
-  const allowed = Boolean(offered.value?.agreed) && open.value;
+  const { questions_left = 0, questions_per_day = 0 } = catalog.value ?? {};
+  const allowed = Boolean(catalog.value?.agreed) && connected.value;
   return (
     <>
       <ul>
         {all
           .filter((g) => !(g.scope! in aboutMe))
           .map((g) => (
-            <Granted key={g.id} grant={g} />
+            <GrantRow key={g.id} grant={g} />
           ))}
-        {(Object.keys(aboutMe) as AboutMe[]).map((scope) => {
+        {(Object.keys(aboutMe) as PersonalScope[]).map((scope) => {
           const given = all.find((g) => g.scope === scope);
           return (
             (given || (a.scopes?.includes(scope) && !isMinor())) && (
-              <Personal key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />
+              <PersonalGrant key={scope} assistant={a.user_id!} scope={scope} given={given} allowed={allowed} />
             )
           );
         })}
       </ul>
       {a.scopes?.includes('CONVERSATION') && (
-        <button class="button plain" disabled={!allowed} onClick={() => openSheet(granting(a, undefined, back))}>
+        <button class="button plain" disabled={!allowed} onClick={() => openSheet(grantSheet(a, undefined, back))}>
           <Icon name="plus" small />
-          {say.addChat}
+          {strings.addChat}
         </button>
       )}
       <p class="aside-note small">
         <Icon name="lock" small />
-        <span>{say.neverReads}</span>
+        <span>{strings.neverReads}</span>
       </p>
       <dl class="small">
-        <dt>{say.model}</dt>
+        <dt>{strings.model}</dt>
         <dd>
-          {where(a)} <Policy of={a} />
+          {modelLocation(a)} <Policy of={a} />
         </dd>
-        <dt>{say.leftToday}</dt>
-        <dd>{say.leftOf(questions_left, questions_per_day)}</dd>
+        <dt>{strings.leftToday}</dt>
+        <dd>{strings.leftOf(questions_left, questions_per_day)}</dd>
       </dl>
     </>
   );
 }
 
-interface Switched {
+interface RowProps {
   icon: IconName;
   name: string;
   hint: string;
@@ -111,7 +111,7 @@ interface Switched {
   turn: () => void;
 }
 
-const Row = ({ icon, name, hint, on, disabled, turn }: Switched) => (
+const Row = ({ icon, name, hint, on, disabled, turn }: RowProps) => (
   <li>
     <label>
       <Icon name={icon} />
@@ -126,29 +126,29 @@ const Row = ({ icon, name, hint, on, disabled, turn }: Switched) => (
   </li>
 );
 
-function Granted({ grant: g }: { grant: Grant }) {
+function GrantRow({ grant: g }: { grant: Grant }) {
   const d = dialog(g.conversation_id ?? 0);
   const chosen = g.scope === 'MESSAGES';
   return (
     <Row
       icon={d?.info?.type === 'TRIBE' ? 'tribes' : 'chats'}
-      name={chosen ? say.scopes.MESSAGES : d ? titleOf(d) : say.leftChat}
-      hint={`${chosen ? say.messages(g.messages?.length ?? 0) : range(g)} · ${untilWhen(g)}`}
+      name={chosen ? strings.scopes.MESSAGES : d ? titleOf(d) : strings.leftChat}
+      hint={`${chosen ? strings.messages(g.messages?.length ?? 0) : rangeLabel(g)} · ${expiryLabel(g)}`}
       on
       turn={() => revoke(g)}
     />
   );
 }
 
-/** Personal is something about the person themselves, which is granted for a day. */
-function Personal({
+/** PersonalGrant is something about the person themselves, which is granted for a day. */
+function PersonalGrant({
   assistant,
   scope,
   given,
   allowed,
 }: {
   assistant: string;
-  scope: AboutMe;
+  scope: PersonalScope;
   given?: Grant;
   allowed: boolean;
 }) {
@@ -162,7 +162,7 @@ function Personal({
       const place = scope === 'AREA' ? await area() : {};
       if (asked.value) await grant({ assistant, scope, seconds: day, ...place }); // They may have turned it off while the browser was looking.
     } catch (no) {
-      refusal.value = no instanceof Error ? no.message : say.noFix;
+      lastError.value = no instanceof Error ? no.message : strings.noFix;
       asked.value = false;
     }
   };
@@ -174,8 +174,8 @@ function Personal({
   return (
     <Row
       icon={aboutMe[scope]}
-      name={say.scopes[scope]}
-      hint={given ? untilWhen(given) : say.personal[scope]}
+      name={strings.scopes[scope]}
+      hint={given ? expiryLabel(given) : strings.personal[scope]}
       on={Boolean(given) || asked.value}
       disabled={!given && !allowed}
       turn={turn}
@@ -189,8 +189,8 @@ async function area() {
   return { latitude: Math.round(latitude * 10) / 10, longitude: Math.round(longitude * 10) / 10 };
 }
 
-/** granting returns the sheet in which a chat or a tribe is added; with `only`, that one. */
-export const granting =
+/** grantSheet returns the sheet in which a chat or a tribe is added; with `only`, that one. */
+export const grantSheet =
   (a: AssistantItem, only?: Dialog, then = closeSheet) =>
   () => {
     const chosen = useSignal(only?.conversation_id ?? 0);
@@ -209,10 +209,10 @@ export const granting =
       });
     };
     return (
-      <Sheet title={say.letRead(a.name ?? '')}>
+      <Sheet title={strings.letRead(a.name ?? '')}>
         <form class="form fixed granting" onSubmit={submit}>
           {only ? (
-            <p class="soft">{say.inGroupOnly(titleOf(only))}</p>
+            <p class="soft">{strings.inGroupOnly(titleOf(only))}</p>
           ) : (
             <Chats
               chosen={chosen.value}
@@ -222,29 +222,29 @@ export const granting =
             />
           )}
           <ul class="rows">
-            <Choice
-              name={say.howFarBack}
+            <Select
+              name={strings.howFarBack}
               now={back.value}
-              among={[...[day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const), [0, say.asFarAsFits]]}
+              among={[...[day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const), [0, strings.asFarAsFits]]}
               set={(to) => {
                 back.value = to;
               }}
             />
-            <Choice
-              name={say.howLong}
+            <Select
+              name={strings.howLong}
               now={seconds.value}
-              among={[[0, say.oneQuestion], ...[hour, day, 7 * day, 30 * day].map((s) => [s, lasting(s)] as const)]}
+              among={[[0, strings.oneQuestion], ...[hour, day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const)]}
               set={(to) => {
                 seconds.value = to;
               }}
             />
           </ul>
           <p class={refused.value ? 'small wrong' : 'small soft'} role="status">
-            {refused.value || (a.local ? say.willStay : say.willGoTo(a.provider ?? ''))}
+            {refused.value || (a.local ? strings.willStay : strings.willGoTo(a.provider ?? ''))}
           </p>
           <footer class="ends">
-            <button class="button main" disabled={!chosen.value || !open.value}>
-              {say.allow}
+            <button class="button main" disabled={!chosen.value || !connected.value}>
+              {strings.allow}
             </button>
           </footer>
         </form>
@@ -265,20 +265,20 @@ function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => voi
         <input
           type="search"
           autofocus
-          placeholder={say.findChat}
-          aria-label={say.findChat}
+          placeholder={strings.findChat}
+          aria-label={strings.findChat}
           value={sought.value}
           onInput={(e) => {
             sought.value = e.currentTarget.value;
           }}
-          onKeyDown={(e) => toList(e, e.key === 'Enter' && !e.isComposing)}
+          onKeyDown={(e) => focusList(e, e.key === 'Enter' && !e.isComposing)}
         />
       </label>
-      <ul class="rows people scroll" {...oneStop}>
+      <ul class="rows people scroll" {...rovingTabIndex}>
         {shown.map((d) => (
           <li key={d.conversation_id}>
             <label>
-              <ChatFace dialog={d} size={36} />
+              <ChatAvatar dialog={d} size={36} />
               <b class="grow cut" dir="auto">
                 {titleOf(d)}
               </b>

@@ -1,36 +1,36 @@
 // An assistant among people: adding it to a group, what it reads there, and its card.
 
 import type { AssistantItem } from '../api/types.gen.ts';
-import { sayWhoNot } from '../groups/invite.tsx';
+import { showInviteResult } from '../groups/invite.tsx';
 import { invite } from '../groups/acquaintances.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Name } from '../ui/rows.tsx';
+import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { t } from '../i18n/all.ts';
-import { askConsent, Policy, where } from './consent.tsx';
-import { granting, range, revoke, untilWhen, useGrants } from './grants.tsx';
-import { assistant, offered } from './catalog.ts';
-import { say } from './strings.ts';
+import { askConsent, Policy, modelLocation } from './consent.tsx';
+import { grantSheet, rangeLabel, revoke, expiryLabel, useGrants } from './grants.tsx';
+import { assistant, catalog } from './catalog.ts';
+import { strings } from './strings.ts';
 
-/** adding returns the sheet in which one of some assistants is added to a group. */
-export const adding = (conversation: number, among: readonly AssistantItem[]) => () => {
+/** addAssistantSheet returns the sheet in which one of some assistants is added to a group. */
+export const addAssistantSheet = (conversation: number, among: readonly AssistantItem[]) => () => {
   const add = (id: string) => {
     closeSheet();
     invite(conversation, [id]).then(
-      (absent) => sayWhoNot(conversation, absent, false),
+      (absent) => showInviteResult(conversation, absent, false),
       () => {},
     ); // The page shows the server's sentence.
   };
   return (
     <Sheet title={t.addAssistant}>
-      <p class="pad soft">{say.inGroups}</p>
+      <p class="pad soft">{strings.inGroups}</p>
       <ul class="rows people scroll">
         {among.map((a) => (
           <li key={a.user_id}>
-            <PersonFace id={a.user_id!} size={36} />
-            <Name name={a.name ?? ''} hint={where(a)} />
+            <PersonAvatar id={a.user_id!} size={36} />
+            <RowLabel name={a.name ?? ''} hint={modelLocation(a)} />
             <button class="button main" aria-label={`${t.add}: ${a.name}`} onClick={() => add(a.user_id!)}>
               {t.add}
             </button>
@@ -41,20 +41,20 @@ export const adding = (conversation: number, among: readonly AssistantItem[]) =>
   );
 };
 
-/** Addressing tells whoever is about to mention an assistant what it will read. */
-export function Addressing({ dialog: d, id }: { dialog: Dialog; id: string }) {
+/** MentionNotice tells whoever is about to mention an assistant what it will read. */
+export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string }) {
   const a = assistant(id);
   const given = useGrants(id).find((g) => g.conversation_id === d.conversation_id);
   if (!a) return null;
   const name = a.name ?? '';
-  const [says, action, act] = !offered.value?.agreed
-    ? [say.agreeFirst(name), say.seeWhat, () => askConsent()]
+  const [says, action, act] = !catalog.value?.agreed
+    ? [strings.agreeFirst(name), strings.seeWhat, () => askConsent()]
     : given
-      ? [`${say.readsGroup(name)} ${range(given)} · ${untilWhen(given)}`, say.takeBack, () => revoke(given)]
+      ? [`${strings.readsGroup(name)} ${rangeLabel(given)} · ${expiryLabel(given)}`, strings.takeBack, () => revoke(given)]
       : [
-          say.readsQuestion(name),
-          a.scopes?.includes('CONVERSATION') && !d.info?.protected && say.letReadGroup,
-          () => openSheet(granting(a, d)),
+          strings.readsQuestion(name),
+          a.scopes?.includes('CONVERSATION') && !d.info?.protected && strings.letReadGroup,
+          () => openSheet(grantSheet(a, d)),
         ];
   return (
     <li class="addressing small">
@@ -69,23 +69,23 @@ export function Addressing({ dialog: d, id }: { dialog: Dialog; id: string }) {
   );
 }
 
-/** Facts are the rows of its card, where a person has friendship and blocking. */
-export function Facts({ id }: { id: string }) {
+/** AssistantDetails are the rows of its card, where a person has friendship and blocking. */
+export function AssistantDetails({ id }: { id: string }) {
   const a = assistant(id);
   return (
     <>
       <li>
         <Icon name="ask" />
-        <Name name={say.notAPerson} hint={say.mayErr} />
+        <RowLabel name={strings.notAPerson} hint={strings.mayErr} />
       </li>
       {a && (
         <li>
           <Icon name={a.local ? 'shield' : 'share'} />
           <span class="grow">
-            <b>{say.model}</b>
+            <b>{strings.model}</b>
             <br />
             <span class="small soft">
-              {where(a)} <Policy of={a} />
+              {modelLocation(a)} <Policy of={a} />
             </span>
           </span>
         </li>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { blocksOf, citedIn, mostParts, mostSpans, spansOf } from './markdown.ts';
+import { parseBlocks, citationsIn, maxParts, maxSpans, parseSpans } from './markdown.ts';
 
 test('a text has paragraphs, headings, lists and code', () => {
-  expect(blocksOf(' ## Plan\n one\ntwo\n\n- a\n  more\n* b\n3. c\n```js\n- x\n\ny\n```\nend')).toEqual([
+  expect(parseBlocks(' ## Plan\n one\ntwo\n\n- a\n  more\n* b\n3. c\n```js\n- x\n\ny\n```\nend')).toEqual([
     { type: 'heading', text: 'Plan' },
     { type: 'paragraph', text: 'one\ntwo' },
     { type: 'list', items: ['a\nmore', 'b'] },
@@ -13,7 +13,7 @@ test('a text has paragraphs, headings, lists and code', () => {
 });
 
 test('a table begins with the line under its head, and has no more columns than that', () => {
-  expect(blocksOf('Tides:\n| When | Height |\n|:--|--:|\n| 07:30 | **1.2** [1] |\n| a \\| b | c | d |\nend')).toEqual([
+  expect(parseBlocks('Tides:\n| When | Height |\n|:--|--:|\n| 07:30 | **1.2** [1] |\n| a \\| b | c | d |\nend')).toEqual([
     { type: 'paragraph', text: 'Tides:' },
     {
       type: 'table',
@@ -25,42 +25,42 @@ test('a table begins with the line under its head, and has no more columns than 
     },
     { type: 'paragraph', text: 'end' },
   ]);
-  expect(citedIn(blocksOf('|a|\n|-|\n|b [4]|'))).toEqual([4]);
-  expect(blocksOf('| a | b |\n| c | d |')).toEqual([{ type: 'paragraph', text: '| a | b |\n| c | d |' }]);
+  expect(citationsIn(parseBlocks('|a|\n|-|\n|b [4]|'))).toEqual([4]);
+  expect(parseBlocks('| a | b |\n| c | d |')).toEqual([{ type: 'paragraph', text: '| a | b |\n| c | d |' }]);
   for (const flood of [`|a|\n|-|\n${'|a|\n'.repeat(40_000)}`, `${'|a'.repeat(30_000)}|\n${'|-'.repeat(30_000)}|`]) {
-    expect(blocksOf(flood).flatMap((b) => (b.type === 'table' ? b.rows.flat() : [])).length).toBeLessThanOrEqual(
-      mostParts,
+    expect(parseBlocks(flood).flatMap((b) => (b.type === 'table' ? b.rows.flat() : [])).length).toBeLessThanOrEqual(
+      maxParts,
     );
   }
 });
 
 test('a mark that is not closed is text, and so is a product', () => {
   for (const text of ['**so far', 'a `b', '2*3*4', '[1', '<img src=x>'])
-    expect(spansOf(text)).toEqual([{ type: 'text', text }]);
+    expect(parseSpans(text)).toEqual([{ type: 'text', text }]);
 });
 
 test('a link or a picture shows its whole address', () => {
-  expect(spansOf('[your bank](https://evil.example/?q=1)![](https://evil.example/a.png)')).toEqual([
+  expect(parseSpans('[your bank](https://evil.example/?q=1)![](https://evil.example/a.png)')).toEqual([
     { type: 'text', text: 'your bank (https://evil.example/?q=1)' },
     { type: 'text', text: 'https://evil.example/a.png' },
   ]);
-  expect(blocksOf('https://\u202eelpmaxe.live')).toEqual([{ type: 'paragraph', text: 'https://elpmaxe.live' }]);
+  expect(parseBlocks('https://\u202eelpmaxe.live')).toEqual([{ type: 'paragraph', text: 'https://elpmaxe.live' }]);
 });
 
 test('an address has no characters that cannot be seen, but an emoji keeps them', () => {
-  expect(blocksOf('👩‍🚀 https://evil.example/\u{e0034}\u{e0037}\u200b\ufe01a')).toEqual([
+  expect(parseBlocks('👩‍🚀 https://evil.example/\u{e0034}\u{e0037}\u200b\ufe01a')).toEqual([
     { type: 'paragraph', text: '👩‍🚀 https://evil.example/a' },
   ]);
 });
 
 test('sources are cited in words, not in code', () => {
-  expect(citedIn(blocksOf('a [3] **b [1, 3]** `c[7]`\n- d [2]\n```\ne[8]\n```'))).toEqual([3, 1, 2]);
+  expect(citationsIn(parseBlocks('a [3] **b [1, 3]** `c[7]`\n- d [2]\n```\ne[8]\n```'))).toEqual([3, 1, 2]);
 });
 
 test('a flood of marks makes a limited number of parts, and loses no text', () => {
-  const blocks = blocksOf(`${'a\n\n'.repeat(40_000)}end`);
-  expect(blocks.length).toBe(mostParts + 1);
+  const blocks = parseBlocks(`${'a\n\n'.repeat(40_000)}end`);
+  expect(blocks.length).toBe(maxParts + 1);
   expect(blocks.at(-1)).toMatchObject({ text: expect.stringMatching(/end$/) });
   for (const flood of ['[1]', '[', '**a', '*a ', '[a](http:', '`'])
-    expect(spansOf(flood.repeat(40_000)).length).toBeLessThanOrEqual(mostSpans + 2);
+    expect(parseSpans(flood.repeat(40_000)).length).toBeLessThanOrEqual(maxSpans + 2);
 });

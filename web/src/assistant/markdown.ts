@@ -38,9 +38,9 @@ const withoutUnseen = (text: string) =>
   );
 
 /** So many blocks, items and cells are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
-export const mostParts = 1000;
+export const maxParts = 1000;
 
-export function blocksOf(text: string): Block[] {
+export function parseBlocks(text: string): Block[] {
   const blocks: Block[] = [];
   const lines = withoutUnseen(text.replace(turning, '')).split(/\r?\n/);
   let open: Block | undefined;
@@ -51,7 +51,7 @@ export function blocksOf(text: string): Block[] {
     return block;
   };
   for (const [i, line] of lines.entries()) {
-    if (parts >= mostParts) return [...blocks, { type: 'paragraph', text: lines.slice(i).join('\n') }];
+    if (parts >= maxParts) return [...blocks, { type: 'paragraph', text: lines.slice(i).join('\n') }];
     const listed = item.exec(line);
     if (fence.test(line)) open = open?.type === 'code' ? undefined : begin({ type: 'code', text: '' });
     else if (open?.type === 'code') open.text += open.text ? `\n${line}` : line;
@@ -84,16 +84,16 @@ const marked =
   /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
 
 /** So many spans of a block are formatted. */
-export const mostSpans = 200;
+export const maxSpans = 200;
 
-/** spansOf cuts a text at its marks. A link or a picture becomes its words with its whole address behind them. */
-export function spansOf(text: string): Span[] {
+/** parseSpans cuts a text at its marks. A link or an image becomes its words with its whole address behind them. */
+export function parseSpans(text: string): Span[] {
   const spans: Span[] = [];
   let done = 0;
   for (const { 0: all, 1: code, 2: bold, 3: italic, 4: numbers, 5: words, 6: address, index } of text.matchAll(
     marked,
   )) {
-    if (spans.length >= mostSpans) break;
+    if (spans.length >= maxSpans) break;
     if (index > done) spans.push({ type: 'text', text: text.slice(done, index) });
     spans.push(
       code
@@ -111,10 +111,10 @@ export function spansOf(text: string): Span[] {
   return done < text.length ? [...spans, { type: 'text', text: text.slice(done) }] : spans;
 }
 
-/** citedIn returns the numbers of the sources that a text names, each once, in their order. */
-export function citedIn(blocks: readonly Block[]): number[] {
+/** citationsIn returns the numbers of the sources that a text names, each once, in their order. */
+export function citationsIn(blocks: readonly Block[]): number[] {
   const within = (text: string): number[] =>
-    spansOf(text).flatMap((s) =>
+    parseSpans(text).flatMap((s) =>
       s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : [],
     );
   return [...new Set(blocks.flatMap((b) => (b.type === 'code' ? [] : textsOf(b))).flatMap(within))];

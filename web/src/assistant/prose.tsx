@@ -3,11 +3,11 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { AnswerSource } from '../api/types.gen.ts';
-import { partsOf } from '../messages/spans.ts';
-import { drawn } from '../messages/message-text.tsx';
+import { spansOf } from '../messages/spans.ts';
+import { renderSpans } from '../messages/message-text.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
-import { spansOf, textsOf, type Block } from './markdown.ts';
-import { say } from './strings.ts';
+import { parseSpans, textsOf, type Block } from './markdown.ts';
+import { strings } from './strings.ts';
 
 /** Sources are undefined while they are being asked for. A number that has none stays text. */
 type Sources = readonly AnswerSource[] | undefined;
@@ -15,13 +15,13 @@ type Sources = readonly AnswerSource[] | undefined;
 export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => (
   <>
     {blocks.map((b, i) => (
-      <One key={i} block={b} sources={sources} />
+      <ProseBlock key={i} block={b} sources={sources} />
     ))}
   </>
 );
 
-/** One is drawn again only if it has changed: of a growing answer, that is the last block. */
-function One({ block: b, sources }: { block: Block; sources: Sources }) {
+/** ProseBlock is drawn again only if it has changed: of a growing answer, that is the last block. */
+function ProseBlock({ block: b, sources }: { block: Block; sources: Sources }) {
   return useMemo(() => {
     if (b.type === 'code')
       return (
@@ -62,7 +62,7 @@ const Table = ({ rows: [head, ...rows], sources }: { rows: string[][]; sources: 
 );
 
 function spans(text: string, sources: Sources): ComponentChildren {
-  return spansOf(text).map((s, i, all) => {
+  return parseSpans(text).map((s, i, all) => {
     switch (s.type) {
       case 'code':
         return <code>{s.text}</code>;
@@ -80,7 +80,7 @@ function spans(text: string, sources: Sources): ComponentChildren {
   });
 }
 
-const linked = (text: string) => drawn(text, 0, text.length, partsOf({ text }));
+const linked = (text: string) => renderSpans(text, 0, text.length, spansOf({ text }));
 
 /** toSource is the address of a source. */
 export const toSource = ({ conversation_id, seq, parent_id, post }: AnswerSource) =>
@@ -89,7 +89,7 @@ export const toSource = ({ conversation_id, seq, parent_id, post }: AnswerSource
 /** mark has no link while the source is empty: other members learn it only once the answer cites it. */
 const mark = (n: number, source?: AnswerSource) =>
   source?.seq ? (
-    <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={say.source(n)}>
+    <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={strings.source(n)}>
       {n}
     </a>
   ) : (

@@ -5,29 +5,29 @@ import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { AnswerReceipt, AnswerReceiptField, AnswerSource } from '../api/types.gen.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { ChatFace, PersonFace } from '../ui/avatar.tsx';
+import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Name } from '../ui/rows.tsx';
+import { RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { gist } from '../messages/preview.ts';
+import { previewText } from '../messages/preview.ts';
 import { toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { find, fromPage } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
-import type { Heard } from '../store/sync.ts';
-import { dated, t } from '../i18n/index.ts';
-import { useAsked } from '../tribes/queries.ts';
+import type { SyncEvent } from '../store/sync.ts';
+import { formatShortDate, t } from '../i18n/index.ts';
+import { useQuery } from '../tribes/queries.ts';
 import { toSource } from './prose.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-/** What a growing answer has shown is remembered for so many ms, so that its message has it from its first picture on. */
-export const handover = 2000;
+/** What a growing answer has shown is remembered for so many ms, so that its message has it from its first image on. */
+export const handoverMs = 2000;
 const recent = new Map<string, unknown>();
 
-function useRead<T>(key: string, ask: () => Promise<T | null>, stale: (event: Heard) => boolean): T | null | undefined {
-  const [{ value }] = useAsked(ask, stale);
+function useRead<T>(key: string, ask: () => Promise<T | null>, stale: (event: SyncEvent) => boolean): T | null | undefined {
+  const [{ value }] = useQuery(ask, stale);
   if (value !== undefined) recent.set(key, value);
-  useEffect(() => () => void setTimeout(() => recent.delete(key), handover), []);
+  useEffect(() => () => void setTimeout(() => recent.delete(key), handoverMs), []);
   const before = useSignal(recent.get(key) as T | null | undefined);
   return value === undefined ? before.value : value;
 }
@@ -47,7 +47,7 @@ const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
 
 /** whither says who has got the texts. A reviewer may have got a question that no model has. */
 const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
-  [fields && (local ? say.stayed : say.wentTo(provider)), reviewers && say.checkedBy(reviewers.join(', '))]
+  [fields && (local ? strings.stayed : strings.wentTo(provider)), reviewers && strings.checkedBy(reviewers.join(', '))]
     .filter(Boolean)
     .join(' ');
 
@@ -61,7 +61,7 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
   return (
     <>
       {shown.length > 0 && (
-        <ol class="sources" aria-label={say.sources}>
+        <ol class="sources" aria-label={strings.sources}>
           {shown.map((n) => (
             <Source key={n} n={n} source={sources[n - 1]!} tabIndex={-1} />
           ))}
@@ -71,11 +71,11 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
         <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} small />
           <span>
-            {sources.length ? say.wereRead(sources.length) : say.noneRead} {left_out ? `${say.leftOut(left_out)} ` : ''}
+            {sources.length ? strings.wereRead(sources.length) : strings.noneRead} {left_out ? `${strings.leftOut(left_out)} ` : ''}
             {whither(receipt)}{' '}
             {fields && (
-              <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <Whole receipt={receipt} />)}>
-                {say.receipt}
+              <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <ReceiptDetails receipt={receipt} />)}>
+                {strings.receipt}
               </button>
             )}
           </span>
@@ -106,7 +106,7 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
       <li>
         <span>
           <span class="ref">{n}</span>
-          <span class="faint cut">{message !== undefined && say.sourceGone}</span>
+          <span class="faint cut">{message !== undefined && strings.sourceGone}</span>
         </span>
       </li>
     );
@@ -118,20 +118,20 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
         onClick={closeSheet}
       >
         <span class="ref">{n}</span>
-        {message.by ? <PersonFace id={message.by} size={22} /> : <ChatFace dialog={d} size={22} />}
+        {message.by ? <PersonAvatar id={message.by} size={22} /> : <ChatAvatar dialog={d} size={22} />}
         <span class="cut">
-          <b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{gist(message.body)}</span>
+          <b dir="auto">{authorOf(d, message)}</b> <span dir="auto">{previewText(message.body)}</span>
         </span>
-        <time class="tiny faint">{dated(message.at)}</time>
+        <time class="tiny faint">{formatShortDate(message.at)}</time>
       </a>
     </li>
   );
 }
 
 export const fieldName = (field: AnswerReceiptField) =>
-  field === 'FIELD_UNSPECIFIED' ? field : (say.fields[field] ?? field);
+  field === 'FIELD_UNSPECIFIED' ? field : (strings.fields[field] ?? field);
 
-function Whole({ receipt }: { receipt: AnswerReceipt }) {
+function ReceiptDetails({ receipt }: { receipt: AnswerReceipt }) {
   const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
   const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // For other members, most sources are empty.
@@ -139,22 +139,22 @@ function Whole({ receipt }: { receipt: AnswerReceipt }) {
     d ? titleOf(d) : [],
   );
   const hints: Partial<Record<AnswerReceiptField, string>> = {
-    TALK: earlier ? say.messages(earlier) : '',
-    MESSAGES: [say.messages(sources.length), ...chats].join(' · '),
+    TALK: earlier ? strings.messages(earlier) : '',
+    MESSAGES: [strings.messages(sources.length), ...chats].join(' · '),
   };
   return (
-    <Sheet title={say.receipt}>
+    <Sheet title={strings.receipt}>
       <div class="scroll bill" tabIndex={0}>
         <p class={stayed(receipt) ? 'whither stayed' : 'whither'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} />
-          <Name name={whither(receipt)} hint={`${say.model}: ${model}`} />
+          <RowLabel name={whither(receipt)} hint={`${strings.model}: ${model}`} />
         </p>
-        <h3>{say.wasShown}</h3>
+        <h3>{strings.wasShown}</h3>
         <ul class="points">
           {fields.map((f) => (
             <li key={f}>
               <Icon name="check" small />
-              <Name name={fieldName(f)} hint={hints[f]} />
+              <RowLabel name={fieldName(f)} hint={hints[f]} />
             </li>
           ))}
         </ul>
@@ -163,19 +163,19 @@ function Whole({ receipt }: { receipt: AnswerReceipt }) {
             {left_out > 0 && (
               <li>
                 <Icon name="minus" small />
-                <Name name={say.leftOut(left_out)} hint={say.leftOutWhy} />
+                <RowLabel name={strings.leftOut(left_out)} hint={strings.leftOutWhy} />
               </li>
             )}
             {partial && (
               <li>
                 <Icon name="minus" small />
-                <Name name={say.partial} hint={say.partialWhy} />
+                <RowLabel name={strings.partial} hint={strings.partialWhy} />
               </li>
             )}
           </ul>
         )}
         {named.length > 0 && (
-          <ol class="sources" aria-label={say.sources}>
+          <ol class="sources" aria-label={strings.sources}>
             {named.slice(0, shown.value).map((n) => (
               <Source key={n} n={n} source={sources[n - 1]!} />
             ))}

@@ -2,19 +2,19 @@
 
 import Overview from '../catchup/overview.tsx';
 import { directWith } from '../dialogs/direct.ts';
-import { oneStop } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { rovingTabIndex } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { route, toAsk } from '../route.ts';
 import { isAssistant } from '../store/dialog.ts';
-import { number, t } from '../i18n/index.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 import { assistants } from './catalog.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const overview = 'overview';
 
-export function Ask() {
+export function AskSection() {
   const who = route.value.at === 'ask' ? route.value.who : '';
   const talks = isAssistant(who);
   const listed = assistants().length > 0;
@@ -25,7 +25,7 @@ export function Ask() {
           <header class="bar">
             <h1 class="grow">{t.ask}</h1>
           </header>
-          <ul class="dialogs scroll" {...oneStop}>
+          <ul class="dialogs scroll" {...rovingTabIndex}>
             <li>
               <a href={toAsk(overview)} aria-current={talks ? undefined : 'page'} data-item tabIndex={-1}>
                 <span class="face group overview">
@@ -33,15 +33,15 @@ export function Ask() {
                 </span>
                 <span class="two">
                   <span>
-                    <b class="name cut">{say.overview}</b>
+                    <b class="name cut">{strings.overview}</b>
                   </span>
                   <span>
-                    <span class="say cut">{say.overviewSays}</span>
+                    <span class="say cut">{strings.overviewSays}</span>
                   </span>
                 </span>
               </a>
             </li>
-            <li class="among">{say.assistants}</li>
+            <li class="among">{strings.assistants}</li>
             {assistants().map((a) => (
               <Row
                 key={a.user_id}
@@ -55,16 +55,16 @@ export function Ask() {
         </section>
       )}
       {talks ? (
-        <Lazy key={who} load={() => import('./chat.tsx')} what="Talk" props={{ id: who, up: toAsk() }} />
+        <Lazy key={who} load={() => import('./chat.tsx')} what="AssistantChat" props={{ id: who, up: toAsk() }} />
       ) : (
-        <section class="talk" aria-label={say.overview}>
+        <section class="talk" aria-label={strings.overview}>
           <header class="bar">
             {(listed || who) && (
               <a class="icon up" href={toAsk()} aria-label={t.back}>
                 <Icon name="back" />
               </a>
             )}
-            <h1 class="who">{listed ? say.overview : t.ask}</h1>
+            <h1 class="who">{listed ? strings.overview : t.ask}</h1>
           </header>
           <div class="scroll">
             <Overview />
@@ -80,7 +80,7 @@ function Row({ id, name, says, here }: { id: string; name: string; says?: string
   return (
     <li>
       <a href={toAsk(id)} aria-current={here ? 'page' : undefined} data-item tabIndex={-1}>
-        <PersonFace id={id} />
+        <PersonAvatar id={id} />
         <span class="two">
           <span>
             <b class="name cut" dir="auto">
@@ -93,7 +93,7 @@ function Row({ id, name, says, here }: { id: string; name: string; says?: string
             </span>
             {unread > 0 && (
               <span class="badge">
-                {number(unread)}
+                {formatNumber(unread)}
                 <span class="sr"> {t.unreadWord}</span>
               </span>
             )}

@@ -1,18 +1,18 @@
 // With an assistant, the same things can be put to it: a press lets it read them, for one question.
 
-import { askAbout, type About } from '../assistant/ask.ts';
-import { reader } from '../assistant/catalog.ts';
+import { askAbout, type GrantScope } from '../assistant/ask.ts';
+import { assistantForScope } from '../assistant/catalog.ts';
 import { Icon } from '../ui/icons.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 interface Props {
-  about: About;
+  about: GrantScope;
   question: string;
   label: (assistant: string) => string;
 }
 
-export function Better({ about, question, label }: Props) {
-  const assistant = reader(about.scope);
+export function AskAssistant({ about, question, label }: Props) {
+  const assistant = assistantForScope(about.scope);
   if (!assistant) return null;
   return (
     <button class="button little better" onClick={() => void askAbout(about, question)}>
@@ -22,12 +22,12 @@ export function Better({ about, question, label }: Props) {
   );
 }
 
-/** chosen is the grant for some messages. */
-export const chosen = (all: readonly { conversation_id?: number; seq?: number }[]): About => ({
+/** messageGrant is the grant for some messages. */
+export const messageGrant = (all: readonly { conversation_id?: number; seq?: number }[]): GrantScope => ({
   scope: 'MESSAGES',
   messages: all.map(({ conversation_id, seq }) => ({ conversation_id, seq })),
 });
 
-export const Advise = () => (
-  <Better about={{ scope: 'RECOMMENDATIONS' }} question={say.adviseQuestion} label={say.advise} />
+export const AskForAdvice = () => (
+  <AskAssistant about={{ scope: 'RECOMMENDATIONS' }} question={strings.adviseQuestion} label={strings.advise} />
 );

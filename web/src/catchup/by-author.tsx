@@ -3,16 +3,16 @@
 import { call } from '../api/socket.ts';
 import type { FoundMessage } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace, PersonFace } from '../ui/avatar.tsx';
+import { ChatAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Origin } from '../messages/origin.tsx';
 import { toComment } from '../route.ts';
-import { keyOf, piecesOf } from '../search/hits.ts';
+import { keyOf, splitHighlights } from '../search/hits.ts';
 import { dialog } from '../store/state.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { Better, chosen } from './ask-assistant.tsx';
-import { When } from './digest.tsx';
-import { toMessage, touches, writerOf } from './quotes.ts';
-import { say } from './strings.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { AskAssistant, messageGrant } from './ask-assistant.tsx';
+import { Timestamp } from './digest.tsx';
+import { toMessage, affectsMessages, quoteAuthor } from './quotes.ts';
+import { strings } from './strings.ts';
 
 /** The latest so many messages are shown. In a long history a page may be short, so several are asked for. */
 const most = { messages: 50, pages: 4 };
@@ -44,38 +44,38 @@ function byPerson(found: readonly FoundMessage[]): [string, FoundMessage[]][] {
   return [...all].sort(([, a], [, b]) => b.length - a.length);
 }
 
-export function Said({ words }: { words: string }) {
-  const [answer] = useAsked(
+export function ResultsByAuthor({ words }: { words: string }) {
+  const [answer] = useQuery(
     () => find(words),
-    (event): boolean => touches(event, answer.peek()?.found ?? []),
+    (event): boolean => affectsMessages(event, answer.peek()?.found ?? []),
   );
   const { found = [], forgiven, partial } = answer.value ?? {};
   const notes =
     answer.value === null
-      ? [say.notSought]
+      ? [strings.notSought]
       : !answer.value
         ? []
-        : [found.length ? say.messages(found.length) : say.nobodySaid, forgiven && say.similar, partial && say.notAll];
+        : [found.length ? strings.messages(found.length) : strings.nobodySaid, forgiven && strings.similar, partial && strings.notAll];
   return (
     <>
       <p class="small soft" role="status">
         {notes.filter(Boolean).join(' · ')}
       </p>
       {found.filter((hit) => !hit.comment).length > 1 && (
-        <Better
-          about={chosen(found.filter((hit) => !hit.comment))}
-          question={say.saidQuestion(words)}
-          label={say.sumUp}
+        <AskAssistant
+          about={messageGrant(found.filter((hit) => !hit.comment))}
+          question={strings.saidQuestion(words)}
+          label={strings.sumUp}
         />
       )}
       {byPerson(found).map(([who, hits]) => (
-        <Speaker key={who} hits={hits} />
+        <AuthorResults key={who} hits={hits} />
       ))}
     </>
   );
 }
 
-function Speaker({ hits }: { hits: FoundMessage[] }) {
+function AuthorResults({ hits }: { hits: FoundMessage[] }) {
   const first = hits[0]!;
   const d = dialog(first.conversation_id!);
   const list = (some: FoundMessage[]) => (
@@ -86,18 +86,18 @@ function Speaker({ hits }: { hits: FoundMessage[] }) {
     </ol>
   );
   return (
-    <article class="card digest speaker" aria-label={writerOf(first)}>
+    <article class="card digest speaker" aria-label={quoteAuthor(first)}>
       <header>
-        {first.by || !d ? <PersonFace id={first.by ?? ''} size={32} /> : <ChatFace dialog={d} size={32} />}
+        {first.by || !d ? <PersonAvatar id={first.by ?? ''} size={32} /> : <ChatAvatar dialog={d} size={32} />}
         <h3 class="grow cut">
-          <bdi>{writerOf(first)}</bdi>
+          <bdi>{quoteAuthor(first)}</bdi>
         </h3>
-        <span class="small soft">{say.messages(hits.length)}</span>
+        <span class="small soft">{strings.messages(hits.length)}</span>
       </header>
       {list(hits.slice(0, firstFew))}
       {hits.length > firstFew && (
         <details>
-          <summary class="small">{say.more(hits.length - firstFew)}</summary>
+          <summary class="small">{strings.more(hits.length - firstFew)}</summary>
           {list(hits.slice(firstFew))}
         </details>
       )}
@@ -113,11 +113,11 @@ function Hit({ hit }: { hit: FoundMessage }) {
         <span class="grow">
           <span class="three" dir="auto">
             <Origin of={hit} inline />
-            {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
+            {splitHighlights(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
           </span>
           <span class="byline tiny faint">
             {d && <bdi class="cut">{titleOf(d)}</bdi>}
-            <When at={hit.at} />
+            <Timestamp at={hit.at} />
           </span>
         </span>
       </a>

@@ -2,28 +2,28 @@
 
 import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet } from '../ui/sheet.tsx';
 import { hasPosts, isAssistant } from '../store/dialog.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
-import { dated, moment, number } from '../i18n/index.ts';
-import { Better } from './ask-assistant.tsx';
-import { toMessage, wordsOf, writerOf } from './quotes.ts';
-import { say } from './strings.ts';
+import { formatShortDate, formatDateTime, formatNumber } from '../i18n/index.ts';
+import { AskAssistant } from './ask-assistant.tsx';
+import { toMessage, quoteText, quoteAuthor } from './quotes.ts';
+import { strings } from './strings.ts';
 
 export const quotesOf = (m?: MissedResponse | null) => m?.highlights?.map((h) => h.quote!) ?? [];
 
-export const howMany = ({ messages = 0, partial }: MissedResponse) => (partial ? say.moreThan : say.messages)(messages);
+export const messageCountLabel = ({ messages = 0, partial }: MissedResponse) => (partial ? strings.moreThan : strings.messages)(messages);
 
-export const Writers = ({ of }: { of: MissedResponse }) =>
+export const Authors = ({ of }: { of: MissedResponse }) =>
   (of.writers?.length ?? 0) < 2 ? null : (
-    <ul class="scribes" aria-label={say.whoWrote}>
+    <ul class="scribes" aria-label={strings.whoWrote}>
       {of.writers!.map(({ user_id = '', messages = 0 }) => (
         <li key={user_id} class="small">
-          <PersonFace id={user_id} size={22} />
+          <PersonAvatar id={user_id} size={22} />
           <bdi class="cut">{nameOf(person(user_id)).split(' ')[0]}</bdi>
-          <span class="faint num">{number(messages)}</span>
+          <span class="faint num">{formatNumber(messages)}</span>
         </li>
       ))}
     </ul>
@@ -31,7 +31,7 @@ export const Writers = ({ of }: { of: MissedResponse }) =>
 
 export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) => void }) =>
   of.topics ? (
-    <p class="themes" role="group" aria-label={say.topics}>
+    <p class="themes" role="group" aria-label={strings.topics}>
       {of.topics.map((word) => (
         <button key={word} class="chip" onClick={() => seek(word)}>
           <Icon name="search" small />
@@ -41,15 +41,15 @@ export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) 
     </p>
   ) : null;
 
-/** SumUp lets an assistant read the stretch, unless the server would show it nothing of the chat. */
-export function SumUp({ of: { conversation_id = 0, since } }: { of: MissedResponse }) {
+/** Summarize lets an assistant read the stretch, unless the server would show it nothing of the chat. */
+export function Summarize({ of: { conversation_id = 0, since } }: { of: MissedResponse }) {
   const d = dialog(conversation_id);
   if (!d || !since || d.info?.protected || isAssistant(d.peer)) return null;
   return (
-    <Better
+    <AskAssistant
       about={{ scope: 'CONVERSATION', conversation_id, since }}
-      question={say.sumUpQuestion(titleOf(d))}
-      label={say.sumUp}
+      question={strings.sumUpQuestion(titleOf(d))}
+      label={strings.sumUp}
     />
   );
 }
@@ -57,7 +57,7 @@ export function SumUp({ of: { conversation_id = 0, since } }: { of: MissedRespon
 export const Highlights = ({ of }: { of: MissedResponse }) => (
   <ol class="excerpts">
     {of.highlights?.map((h) => (
-      <One key={h.quote!.seq} item={h} />
+      <HighlightRow key={h.quote!.seq} item={h} />
     ))}
   </ol>
 );
@@ -78,29 +78,29 @@ const icons: Partial<Record<HighlightReason, IconName>> = {
 /** So many reasons are shown. The server sends the best ones first. */
 const mostReasons = 2;
 
-function One({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }: { item: Highlight }) {
+function HighlightRow({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }: { item: Highlight }) {
   const d = dialog(quote.conversation_id!);
   const named = !d || (d.peer ? quote.by !== d.peer : quote.by || !hasPosts(d)); // Otherwise the name of the chat says who.
   const because = (r: HighlightReason) =>
-    r === 'DISCUSSED' ? say.replies(replies) : r === 'LIKED' ? say.reactions(reactions) : say.reasons[r];
+    r === 'DISCUSSED' ? strings.replies(replies) : r === 'LIKED' ? strings.reactions(reactions) : strings.reasons[r];
   return (
     <li>
       <a href={toMessage(quote)} onClick={closeSheet}>
-        {named && <PersonFace id={quote.by ?? ''} size={32} />}
+        {named && <PersonAvatar id={quote.by ?? ''} size={32} />}
         <span class="grow">
           {named && (
             <span class="byline">
               <b class="cut" dir="auto">
-                {writerOf(quote)}
+                {quoteAuthor(quote)}
               </b>
-              <When at={quote.at} />
+              <Timestamp at={quote.at} />
             </span>
           )}
           <span class="three" dir="auto">
-            {wordsOf(quote)}
+            {quoteText(quote)}
           </span>
           <span class="because">
-            {!named && <When at={quote.at} />}
+            {!named && <Timestamp at={quote.at} />}
             {reasons.slice(0, mostReasons).map((r) => (
               <span key={r} class={r === 'MENTIONS_YOU' || r === 'REPLIES_TO_YOU' ? 'foryou' : undefined}>
                 {icons[r] && <Icon name={icons[r]} small />}
@@ -114,8 +114,8 @@ function One({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }:
   );
 }
 
-export const When = ({ at = 0 }: { at?: number }) => (
-  <time class="tiny faint" dateTime={new Date(at).toISOString()} title={moment(at)}>
-    {dated(at)}
+export const Timestamp = ({ at = 0 }: { at?: number }) => (
+  <time class="tiny faint" dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
+    {formatShortDate(at)}
   </time>
 );

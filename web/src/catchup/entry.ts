@@ -1,9 +1,9 @@
 // The ways to what was missed and to reminders. Only this file of the folder is in the first load.
 
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 
-/** due says that the time of a reminder has come. The device keeps no more than that. */
-export const due = mine({
+/** reminderDue says that the time of a reminder has come. The device keeps no more than that. */
+export const reminderDue = userResource({
   key: 'due',
   first: false,
   events: ['ReminderDue', 'RemindersChanged'],
@@ -17,4 +17,4 @@ export const openMissed = async (conversation: number, after?: number) =>
 
 /** openRemind asks when to bring back a message, which was written at some time. */
 export const openRemind = async (conversation: number, seq: number, text = '', at = 0) =>
-  (await import('./remind.tsx')).askRemind(conversation, seq, text, at);
+  (await import('./remind.tsx')).showReminderSheet(conversation, seq, text, at);

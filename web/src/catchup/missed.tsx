@@ -1,18 +1,18 @@
 // "What did I miss?" in one conversation.
 
 import { useSignal } from '@preact/signals';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { MissedRequest } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { searchIn, typed } from '../search/state.ts';
+import { searchIn, searchText } from '../search/state.ts';
 import { dialog } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { moment, t } from '../i18n/index.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { Highlights, howMany, quotesOf, SumUp, Topics, Writers } from './digest.tsx';
-import { touches } from './quotes.ts';
-import { say } from './strings.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { Highlights, messageCountLabel, quotesOf, Summarize, Topics, Authors } from './digest.tsx';
+import { affectsMessages } from './quotes.ts';
+import { strings } from './strings.ts';
 
 const day = 86_400_000;
 
@@ -30,7 +30,7 @@ export function showMissed(conversation_id: number, after?: number) {
     const chosen = useSignal(names[0]!);
     return (
       <Sheet title={t.whatMissed}>
-        <div class="tabs stretches" role="group" aria-label={say.sinceWhen}>
+        <div class="tabs stretches" role="group" aria-label={strings.sinceWhen}>
           {names.map((name) => (
             <button
               key={name}
@@ -39,26 +39,26 @@ export function showMissed(conversation_id: number, after?: number) {
                 chosen.value = name;
               }}
             >
-              {say.stretches[name]}
+              {strings.stretches[name]}
             </button>
           ))}
         </div>
-        <Stretch key={chosen.value} request={{ conversation_id, ...stretches[chosen.value] }} />
+        <MissedRange key={chosen.value} request={{ conversation_id, ...stretches[chosen.value] }} />
       </Sheet>
     );
   });
 }
 
-function Stretch({ request }: { request: MissedRequest }) {
-  const [answer] = useAsked(
+function MissedRange({ request }: { request: MissedRequest }) {
+  const [answer] = useQuery(
     () => call('Catchup.Missed', request),
-    (event): boolean => touches(event, quotesOf(answer.peek())),
+    (event): boolean => affectsMessages(event, quotesOf(answer.peek())),
   );
-  const missed = open.value ? answer.value : null; // Without a connection nobody would say that a message was deleted.
+  const missed = connected.value ? answer.value : null; // Without a connection nobody would say that a message was deleted.
   const seek = (word: string) => {
     closeSheet();
     searchIn(request.conversation_id!);
-    typed.value = word;
+    searchText.value = word;
   };
   if (!missed?.highlights) {
     return (
@@ -66,7 +66,7 @@ function Stretch({ request }: { request: MissedRequest }) {
         {missed !== undefined && (
           <>
             <Icon name={missed ? 'check' : 'warn'} />
-            <p class="soft">{missed ? say.nothingSaid : open.value ? say.failed : say.offline}</p>
+            <p class="soft">{missed ? strings.nothingSaid : connected.value ? strings.failed : strings.offline}</p>
           </>
         )}
       </div>
@@ -77,12 +77,12 @@ function Stretch({ request }: { request: MissedRequest }) {
       <div class="summary">
         {missed.since ? (
           <p class="small soft">
-            <b>{howMany(missed)}</b> · {say.first(moment(missed.since))}
+            <b>{messageCountLabel(missed)}</b> · {strings.first(formatDateTime(missed.since))}
           </p>
         ) : null}
-        <Writers of={missed} />
+        <Authors of={missed} />
         <Topics of={missed} seek={seek} />
-        <SumUp of={missed} />
+        <Summarize of={missed} />
       </div>
       <Highlights of={missed} />
     </div>

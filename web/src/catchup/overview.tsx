@@ -2,20 +2,20 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { MissedResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace } from '../ui/avatar.tsx';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { dialog, dialogs } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { Highlights, howMany, quotesOf, SumUp, Topics } from './digest.tsx';
+import { useQuery } from '../tribes/queries.ts';
+import { Highlights, messageCountLabel, quotesOf, Summarize, Topics } from './digest.tsx';
 import { openMissed } from './entry.ts';
-import { toMessage, touches } from './quotes.ts';
+import { toMessage, affectsMessages } from './quotes.ts';
 import { Reminders } from './reminders.tsx';
-import { Said } from './by-author.tsx';
-import { say } from './strings.ts';
+import { ResultsByAuthor } from './by-author.tsx';
+import { strings } from './strings.ts';
 
 /** sought outlasts the screen, so that Back returns to what was found. It is never stored. */
 const sought = signal('');
@@ -28,19 +28,19 @@ export default function Overview() {
     sought.value = words.trim();
     field.current?.scrollIntoView({ block: 'center' });
   };
-  if (!open.value)
+  if (!connected.value)
     return (
       <div class="catchup">
         <div class="nothing">
           <Icon name="clock" />
-          <p class="soft">{say.offline}</p>
+          <p class="soft">{strings.offline}</p>
         </div>
       </div>
     );
   return (
     <div class="catchup">
-      <section aria-label={say.whoSaid}>
-        <h2 class="sr">{say.whoSaid}</h2>
+      <section aria-label={strings.whoSaid}>
+        <h2 class="sr">{strings.whoSaid}</h2>
         <form
           onSubmit={(e) => {
             e.preventDefault();
@@ -55,8 +55,8 @@ export default function Overview() {
               enterkeyhint="search"
               maxLength={256}
               dir="auto"
-              aria-label={say.whoSaid}
-              placeholder={say.whoSaid}
+              aria-label={strings.whoSaid}
+              placeholder={strings.whoSaid}
               value={typed.value}
               onInput={(e) => {
                 if (!(typed.value = e.currentTarget.value)) sought.value = '';
@@ -64,17 +64,17 @@ export default function Overview() {
             />
           </label>
           <button class="button" disabled={!typed.value.trim()}>
-            {say.find}
+            {strings.find}
           </button>
         </form>
-        {sought.value && <Said key={sought.value} words={sought.value} />}
+        {sought.value && <ResultsByAuthor key={sought.value} words={sought.value} />}
       </section>
       <section aria-label={t.whatMissed}>
         <h2>{t.whatMissed}</h2>
-        <Everywhere seek={seek} />
+        <AllChats seek={seek} />
       </section>
-      <section aria-label={say.reminders}>
-        <h2>{say.reminders}</h2>
+      <section aria-label={strings.reminders}>
+        <h2>{strings.reminders}</h2>
         <Reminders />
       </section>
     </div>
@@ -84,10 +84,10 @@ export default function Overview() {
 /** New messages are taken in at most once in so many ms: the list is not to move while it is read. */
 const calm = 10_000;
 
-function Everywhere({ seek }: { seek: (word: string) => void }) {
-  const [answer, again] = useAsked(
+function AllChats({ seek }: { seek: (word: string) => void }) {
+  const [answer, again] = useQuery(
     () => call('Catchup.Overview', {}),
-    (event): boolean => touches(event, answer.peek()?.dialogs?.flatMap(quotesOf) ?? []),
+    (event): boolean => affectsMessages(event, answer.peek()?.dialogs?.flatMap(quotesOf) ?? []),
   );
   const unread = [...dialogs.value.values()].map((d) => d.state?.unread ?? 0).join();
   const known = useRef({ unread, asked: unread }).current;
@@ -101,14 +101,14 @@ function Everywhere({ seek }: { seek: (word: string) => void }) {
     }, calm);
     return () => clearInterval(timer);
   }, []);
-  if (!answer.value) return answer.value === null ? <p class="small soft">{say.failed}</p> : null;
+  if (!answer.value) return answer.value === null ? <p class="small soft">{strings.failed}</p> : null;
   const { dialogs: all = [], others } = answer.value;
   if (!all.length)
     return (
       <div class="card nothing">
         <Icon name="check" />
-        <h3>{say.caughtUp}</h3>
-        <p class="small soft">{say.caughtUpSays}</p>
+        <h3>{strings.caughtUp}</h3>
+        <p class="small soft">{strings.caughtUpSays}</p>
       </div>
     );
   return (
@@ -116,7 +116,7 @@ function Everywhere({ seek }: { seek: (word: string) => void }) {
       {all.map((missed) => (
         <Digest key={missed.conversation_id} missed={missed} seek={seek} />
       ))}
-      {others ? <p class="small soft">{say.otherChats(others)}</p> : null}
+      {others ? <p class="small soft">{strings.otherChats(others)}</p> : null}
     </>
   );
 }
@@ -129,23 +129,23 @@ function Digest({ missed, seek }: { missed: MissedResponse; seek: (word: string)
     <article class="card digest" aria-label={titleOf(d)}>
       <header>
         <a class="grow" href={toMessage({ conversation_id })}>
-          <ChatFace dialog={d} size={38} />
+          <ChatAvatar dialog={d} size={38} />
           <span class="grow">
             <h3 class="cut">
               <bdi>{titleOf(d)}</bdi>
             </h3>
-            <span class="small soft">{howMany(missed)}</span>
+            <span class="small soft">{messageCountLabel(missed)}</span>
           </span>
         </a>
         {messages > highlights.length && (
           <button class="button little" aria-haspopup="dialog" onClick={() => void openMissed(conversation_id)}>
-            {say.details}
+            {strings.details}
           </button>
         )}
       </header>
       {messages > highlights.length && <Topics of={missed} seek={seek} />}
       <Highlights of={missed} />
-      {messages > highlights.length && <SumUp of={missed} />}
+      {messages > highlights.length && <Summarize of={missed} />}
     </article>
   );
 }

@@ -5,13 +5,13 @@ import { authorOf } from '../dialogs/list.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
 import { alters, removes } from '../search/hits.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import type { Heard } from '../store/sync.ts';
+import type { SyncEvent } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
-import { shifts } from '../tribes/queries.ts';
+import { affectsVisibility } from '../tribes/queries.ts';
 
-type Where = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'parent_id' | 'post'>;
+type MessageRef = Pick<Quote, 'conversation_id' | 'seq' | 'by' | 'parent_id' | 'post'>;
 
-export const toMessage = ({ conversation_id = 0, seq = 0, parent_id, post }: Where): string =>
+export const toMessage = ({ conversation_id = 0, seq = 0, parent_id, post }: MessageRef): string =>
   parent_id
     ? toComment(
         dialog(parent_id) ? toMessage({ conversation_id: parent_id, seq: post }) : toTribe(parent_id, post!),
@@ -21,22 +21,22 @@ export const toMessage = ({ conversation_id = 0, seq = 0, parent_id, post }: Whe
       ? toTribe(conversation_id, ...(seq ? [seq] : []))
       : toChat(conversation_id, seq);
 
-/** touches says whether an event may have changed one of some messages, or who may read it. */
-export const touches = (event: Heard, all: readonly Where[]) =>
+/** affectsMessages says whether an event may have changed one of some messages, or who may read it. */
+export const affectsMessages = (event: SyncEvent, all: readonly MessageRef[]) =>
   all.some(
     ({ conversation_id, seq, parent_id }) =>
       removes(event, { conversation_id, seq }) ||
       alters(event, { conversation_id, seq }) ||
-      shifts(event, parent_id ?? conversation_id),
+      affectsVisibility(event, parent_id ?? conversation_id),
   );
 
-export function writerOf({ conversation_id = 0, by = '' }: Where): string {
+export function quoteAuthor({ conversation_id = 0, by = '' }: MessageRef): string {
   const d = dialog(conversation_id);
   return by === me.value ? t.you : d ? authorOf(d, { by, body: {} }) : nameOf(person(by));
 }
 
-/** wordsOf is what a quote says, or else what it is. */
-export function wordsOf({ text, type = '', forwarded, generated }: Quote): string {
+/** quoteText is what a quote says, or else what it is. */
+export function quoteText({ text, type = '', forwarded, generated }: Quote): string {
   const kinds: Record<string, string> = {
     image: t.photo,
     video: t.video,

@@ -3,13 +3,13 @@
 import { useSignal } from '@preact/signals';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { moments } from '../messages/time-presets.ts';
+import { timePresets } from '../messages/time-presets.ts';
 import { Time } from '../messages/scheduled.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
-import { ahead, t } from '../i18n/index.ts';
-import { timesIn } from './times.ts';
-import { say } from './strings.ts';
+import { formatFutureTime, t } from '../i18n/index.ts';
+import { parseTimes } from './times.ts';
+import { strings } from './strings.ts';
 
 const hour = 3_600_000;
 
@@ -19,22 +19,22 @@ interface Choice {
   at: number;
 }
 
-export async function askRemind(conversation_id: number, seq: number, text: string, written: number) {
+export async function showReminderSheet(conversation_id: number, seq: number, text: string, written: number) {
   const now = serverNow();
-  const named = await timesIn(text, written || now, now).catch(() => []); // Offline, the parser may be missing.
+  const named = await parseTimes(text, written || now, now).catch(() => []); // Offline, the parser may be missing.
   const monday = new Date(now);
   monday.setDate(monday.getDate() + 7 - ((monday.getDay() + 6) % 7));
   const choices: Choice[] = [
     ...named.flatMap(({ at, words, exact }): Choice[] => [
-      ...(exact && at - now > 2 * hour ? [{ icon: 'event' as const, name: say.hourBefore(words), at: at - hour }] : []),
-      { icon: 'event', name: say.quoted(words), at },
+      ...(exact && at - now > 2 * hour ? [{ icon: 'event' as const, name: strings.hourBefore(words), at: at - hour }] : []),
+      { icon: 'event', name: strings.quoted(words), at },
     ]),
-    ...moments(now).map(({ when, at }): Choice => ({ icon: 'clock', name: say.moments[when], at })),
-    { icon: 'clock', name: say.nextWeek, at: monday.setHours(9, 0, 0, 0) },
+    ...timePresets(now).map(({ when, at }): Choice => ({ icon: 'clock', name: strings.moments[when], at })),
+    { icon: 'clock', name: strings.nextWeek, at: monday.setHours(9, 0, 0, 0) },
   ];
   const set = (at: number) => {
     closeSheet();
-    void post('Reminders.Set', { conversation_id, seq, at });
+    void enqueue('Reminders.Set', { conversation_id, seq, at });
   };
   openSheet(() => {
     const own = useSignal(Math.ceil((now + 2 * hour) / hour) * hour);
@@ -50,7 +50,7 @@ export async function askRemind(conversation_id: number, seq: number, text: stri
                   <span class="grow" dir="auto">
                     {name}
                   </span>
-                  <span class="small soft num">{ahead(at)}</span>
+                  <span class="small soft num">{formatFutureTime(at)}</span>
                 </button>
               </li>
             ))}
@@ -68,7 +68,7 @@ export async function askRemind(conversation_id: number, seq: number, text: stri
               own.value = next;
             }}
           />
-          <button class="button main">{say.remind}</button>
+          <button class="button main">{strings.remind}</button>
         </form>
       </Sheet>
     );

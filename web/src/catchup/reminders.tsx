@@ -1,38 +1,38 @@
 // The person's reminders: as a list, and above every screen when their time has come.
 
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { ReminderItem } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { pending, post } from '../store/outbox.ts';
+import { pending, enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { ahead, moment } from '../i18n/index.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { Better, chosen } from './ask-assistant.tsx';
+import { formatFutureTime, formatDateTime } from '../i18n/index.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { AskAssistant, messageGrant } from './ask-assistant.tsx';
 import { openRemind } from './entry.ts';
-import { toMessage, touches, wordsOf, writerOf } from './quotes.ts';
-import { say } from './strings.ts';
+import { toMessage, affectsMessages, quoteText, quoteAuthor } from './quotes.ts';
+import { strings } from './strings.ts';
 
 /** useReminders returns undefined until they are known. Nothing of a hidden chat is shown, also if it was hidden since. */
 function useReminders(): readonly ReminderItem[] | undefined {
-  const [answer] = useAsked(
+  const [answer] = useQuery(
     async () => (await call('Reminders.List', {})).reminders ?? [],
     (event): boolean =>
-      event.type === 'RemindersChanged' || event.type === 'ReminderDue' || touches(event, answer.peek() ?? []),
+      event.type === 'RemindersChanged' || event.type === 'ReminderDue' || affectsMessages(event, answer.peek() ?? []),
   );
   return answer.value
     ?.filter((r) => !pending('Reminders.Cancel', r.conversation_id!).some((s) => s.request.seq === r.seq))
     .map((r) => (dialog(r.quote?.parent_id ?? r.conversation_id!)?.settings?.hidden ? { ...r, quote: undefined } : r));
 }
 
-const end = ({ conversation_id, seq }: ReminderItem) => void post('Reminders.Cancel', { conversation_id, seq });
+const end = ({ conversation_id, seq }: ReminderItem) => void enqueue('Reminders.Cancel', { conversation_id, seq });
 const move = ({ conversation_id = 0, seq = 0, quote }: ReminderItem) =>
   void openRemind(conversation_id, seq, quote?.text, quote?.at);
 
 export function Reminders() {
   const all = useReminders();
   if (!all) return null;
-  if (!all.length) return <p class="small soft">{say.noReminders}</p>;
+  if (!all.length) return <p class="small soft">{strings.noReminders}</p>;
   const shown = all.filter((r) => r.quote);
   return (
     <>
@@ -41,7 +41,7 @@ export function Reminders() {
           <Row key={`${r.conversation_id}/${r.seq}`} item={r} />
         ))}
       </ul>
-      {shown.length > 0 && <Better about={chosen(shown)} question={say.remindersQuestion} label={say.whatToDo} />}
+      {shown.length > 0 && <AskAssistant about={messageGrant(shown)} question={strings.remindersQuestion} label={strings.whatToDo} />}
     </>
   );
 }
@@ -52,15 +52,15 @@ function Row({ item }: { item: ReminderItem }) {
   const says = (
     <span class="grow">
       <span class="byline small">
-        <b class={due ? 'foryou' : undefined}>{due ? moment(at) : ahead(at)}</b>
+        <b class={due ? 'foryou' : undefined}>{due ? formatDateTime(at) : formatFutureTime(at)}</b>
         {d && <bdi class="cut soft">{titleOf(d)}</bdi>}
       </span>
       {quote ? (
         <span class="three" dir="auto">
-          {wordsOf(quote)}
+          {quoteText(quote)}
         </span>
       ) : (
-        <span class="soft">{say.gone}</span>
+        <span class="soft">{strings.gone}</span>
       )}
     </span>
   );
@@ -71,8 +71,8 @@ function Row({ item }: { item: ReminderItem }) {
         {quote && (
           <button
             class="icon"
-            aria-label={say.otherTime}
-            title={say.otherTime}
+            aria-label={strings.otherTime}
+            title={strings.otherTime}
             aria-haspopup="dialog"
             onClick={() => move(item)}
           >
@@ -81,8 +81,8 @@ function Row({ item }: { item: ReminderItem }) {
         )}
         <button
           class="icon"
-          aria-label={due ? say.done : say.cancel}
-          title={due ? say.done : say.cancel}
+          aria-label={due ? strings.done : strings.cancel}
+          title={due ? strings.done : strings.cancel}
           onClick={() => end(item)}
         >
           <Icon name={due ? 'check' : 'x'} />
@@ -92,33 +92,33 @@ function Row({ item }: { item: ReminderItem }) {
   );
 }
 
-/** DueStrip shows one reminder at a time, the earliest first. */
-export function DueStrip() {
+/** ReminderBanner shows one reminder at a time, the earliest first. */
+export function ReminderBanner() {
   const [first, ...others] = useReminders()?.filter((r) => r.due) ?? [];
   const quote = first?.quote;
   return (
-    <aside class="recall" aria-label={say.reminder} aria-live="polite">
-      {first && open.value && (
+    <aside class="recall" aria-label={strings.reminder} aria-live="polite">
+      {first && connected.value && (
         <p class="strip">
           <Icon name="bell" small />
           {quote ? (
             <a class="grow cut" href={toMessage(quote)}>
               <b>
-                <bdi>{writerOf(quote).split(' ')[0]}</bdi>:
+                <bdi>{quoteAuthor(quote).split(' ')[0]}</bdi>:
               </b>{' '}
-              <bdi>{wordsOf(quote)}</bdi>
+              <bdi>{quoteText(quote)}</bdi>
             </a>
           ) : (
-            <span class="grow cut">{say.gone}</span>
+            <span class="grow cut">{strings.gone}</span>
           )}
           {others.length > 0 && <span class="badge">+{others.length}</span>}
           {quote && (
             <button class="button little" aria-haspopup="dialog" onClick={() => move(first)}>
-              {say.later}
+              {strings.later}
             </button>
           )}
           <button class="button little" onClick={() => end(first)}>
-            {say.done}
+            {strings.done}
           </button>
         </p>
       )}

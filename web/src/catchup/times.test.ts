@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { timesIn } from './times.ts';
+import { parseTimes } from './times.ts';
 
 const on = (day: number, hour: number, minute = 0) => new Date(2027, 2, day, hour, minute).getTime();
 const written = on(3, 12); // A Wednesday.
@@ -13,10 +13,10 @@ test.each([
   ['It was yesterday, and now I have 3 boats: https://example.com/2027-03-20', []],
   ['', []],
 ])('the times of "%s"', async (text, want) => {
-  expect((await timesIn(text, written, written)).map(({ at }) => at)).toEqual(want);
+  expect((await parseTimes(text, written, written)).map(({ at }) => at)).toEqual(want);
 });
 
 test('tomorrow counts from when it was written, and what has passed is not offered', async () => {
-  expect((await timesIn('tomorrow at 18:00', written, on(4, 10))).map(({ at }) => at)).toEqual([on(4, 18)]);
-  expect(await timesIn('tomorrow at 18:00', written, on(4, 19))).toEqual([]);
+  expect((await parseTimes('tomorrow at 18:00', written, on(4, 10))).map(({ at }) => at)).toEqual([on(4, 18)]);
+  expect(await parseTimes('tomorrow at 18:00', written, on(4, 19))).toEqual([]);
 });

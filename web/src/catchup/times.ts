@@ -1,6 +1,6 @@
 // Finds the times that a text names, in English, Russian and Chinese.
 
-export interface Named {
+export interface ParsedTime {
   at: number;
   words: string;
   exact: boolean;
@@ -21,8 +21,8 @@ const parserFor = (text: string) =>
       ? import('chrono-node/ru')
       : import('chrono-node/en');
 
-/** timesIn returns the times that are still ahead. "Tomorrow" counts from when the text was written, in the zone of this device. */
-export async function timesIn(text: string, written: number, now: number): Promise<Named[]> {
+/** parseTimes returns the times that are still ahead. "Tomorrow" counts from when the text was written, in the zone of this device. */
+export async function parseTimes(text: string, written: number, now: number): Promise<ParsedTime[]> {
   const { casual } = await parserFor(text);
   const all = casual
     .parse(text.slice(0, mostChars).replace(/\S+:\/\/\S+/g, ' '), new Date(written), { forwardDate: true })

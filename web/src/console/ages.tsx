@@ -1,10 +1,10 @@
 // People who may be too young, and what the operator decides about them.
 
-import { once, tenant, useAsk } from './api.ts';
-import { moment } from './metrics.ts';
-import { Card, doubt, Page, Table, usePages, UserLink, type Paged } from './components.tsx';
+import { noPolling, tenant, useQuery } from './api.ts';
+import { formatDateTime } from './metrics.ts';
+import { Card, confirmation, Page, Table, usePages, UserLink, type ResultPage } from './components.tsx';
 
-interface Doubted {
+interface ReportedUser {
   id: string;
   since: string;
   reports: number;
@@ -33,7 +33,7 @@ export function Ages() {
     <Page
       title="Age reports"
       says="Others say that these people are too young. Open one to read why, and to decide."
-      asked={useAsk<Paged<Doubted>>('ages', { tenant: tenant.value, after }, once)}
+      asked={useQuery<ResultPage<ReportedUser>>('ages', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
@@ -50,7 +50,7 @@ export function Ages() {
                     d.frozen ? <span class="chip bad">Frozen</span> : <span class="chip">Can use the server</span>,
                 ],
                 ['Reports', (d) => d.reports, 'num'],
-                ['Since', (d) => moment(d.since), 'num'],
+                ['Since', (d) => formatDateTime(d.since), 'num'],
               ]}
             />
           </Card>
@@ -72,7 +72,7 @@ export function AgeReports({
   does: (path: string, more: object, done: string) => void;
 }) {
   const byDate = (title: string, says: string, button: string, erase: boolean) => () => {
-    doubt.value = {
+    confirmation.value = {
       title,
       says,
       button,
@@ -133,7 +133,7 @@ export function AgeReports({
             ),
           ],
           ['Why', (r) => <bdi>{r.reason}</bdi>, 'long'],
-          ['When', (r) => moment(r.at), 'num'],
+          ['When', (r) => formatDateTime(r.at), 'num'],
         ]}
       />
     </Card>

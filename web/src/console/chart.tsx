@@ -2,18 +2,18 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { date, instant, lasting, minute, number, roundStep, runs, type Figure, type Past } from './metrics.ts';
+import { formatDate, formatTimestamp, formatDuration, formatTime, formatNumber, roundStep, lineSegments, type Metric, type MetricHistory } from './metrics.ts';
 
 /** In px: the height of the lines, and the room around them and for a label. */
 const [height, side, above, below, labelRoom] = [220, 44, 24, 26, 110];
 const rules = [0, 1, 2, 3];
 
-const highest = (past: Past, figure: Figure) => Math.max(0, ...past.points.map((p) => p.figures[figure] ?? 0));
+const highest = (past: MetricHistory, figure: Metric) => Math.max(0, ...past.points.map((p) => p.figures[figure] ?? 0));
 
 /** A single point is drawn as a dot. */
 const line = (run: number[][]) => `M${run.map((p) => p.map((n) => n.toFixed(1)).join(' ')).join('L')}h0`;
 
-export function Chart({ past, until }: { past: Past; until: string }) {
+export function Chart({ past, until }: { past: MetricHistory; until: string }) {
   const [box, full, pointer] = [useRef<SVGSVGElement>(null), useSignal(900), useSignal<number | undefined>(undefined)];
   useLayoutEffect(() => {
     const sizes = new ResizeObserver(() => {
@@ -30,7 +30,7 @@ export function Chart({ past, until }: { past: Past; until: string }) {
     const step = roundStep(highest(past, figure) / 3);
     return {
       step,
-      runs: runs(past, figure).map((run) => run.map(([at, value]) => [x(at), height * (1 - value / step / 3)])),
+      runs: lineSegments(past, figure).map((run) => run.map(([at, value]) => [x(at), height * (1 - value / step / 3)])),
     };
   });
   const ticks = width > 6 * labelRoom ? 6 : 2;
@@ -41,17 +41,17 @@ export function Chart({ past, until }: { past: Past; until: string }) {
       <header>
         <h2 class="grow">
           {near
-            ? `${instant(near.at)} · disk ${number(near.figures.disk_ms)} ms · ${number(near.figures.cores_used)} cores`
+            ? `${formatTimestamp(near.at)} · disk ${formatNumber(near.figures.disk_ms)} ms · ${formatNumber(near.figures.cores_used)} cores`
             : 'Messages and how long they take'}
         </h2>
-        <span class="key a">{near && number(near.figures.messages_per_second)} messages a second</span>
-        <span class="key b">{near && number(near.figures.send_ms)} ms, p99</span>
+        <span class="key a">{near && formatNumber(near.figures.messages_per_second)} messages a second</span>
+        <span class="key b">{near && formatNumber(near.figures.send_ms)} ms, p99</span>
       </header>
       <svg
         ref={box}
         height={above + height + below}
         role="img"
-        aria-label={`At most ${number(highest(past, 'messages_per_second'))} messages a second; the slowest took ${number(highest(past, 'send_ms'))} ms`}
+        aria-label={`At most ${formatNumber(highest(past, 'messages_per_second'))} messages a second; the slowest took ${formatNumber(highest(past, 'send_ms'))} ms`}
         onPointerMove={(e) => {
           pointer.value = e.clientX - box.current!.getBoundingClientRect().left - side;
         }}
@@ -64,19 +64,19 @@ export function Chart({ past, until }: { past: Past; until: string }) {
             <g transform={`translate(0 ${height * (1 - n / 3)})`}>
               <path class="grid" d={`M0 0h${width}`} />
               <text x={-8} y={4} text-anchor="end">
-                {number(n * rate!.step)}
+                {formatNumber(n * rate!.step)}
               </text>
               <text x={width + 8} y={4}>
-                {number(n * time!.step)}
+                {formatNumber(n * time!.step)}
               </text>
             </g>
           ))}
           {Array.from({ length: ticks + 1 }, (_, n) => (
             <text x={(n * width) / ticks} y={height + 20} text-anchor="middle">
-              {(past.step_seconds > 3600 ? date : minute)(from + (n * (to - from)) / ticks)}
+              {(past.step_seconds > 3600 ? formatDate : formatTime)(from + (n * (to - from)) / ticks)}
             </text>
           ))}
-          <Marks marks={past.marks} x={x} />
+          <Annotations marks={past.marks} x={x} />
           <path class="area" d={rate!.runs.map((run) => `${line(run)}V${height}H${run[0]![0]}Z`).join('')} />
           <path class="a" d={rate!.runs.map(line).join('')} />
           <path class="b" d={time!.runs.map(line).join('')} />
@@ -87,18 +87,18 @@ export function Chart({ past, until }: { past: Past; until: string }) {
   );
 }
 
-/** Marks that are close together share a label. */
-function Marks({ marks, x }: { marks: Past['marks']; x: (at: string) => number }) {
-  const groups: Past['marks'][] = [];
+/** Annotations that are close together share a label. */
+function Annotations({ marks, x }: { marks: MetricHistory['marks']; x: (at: string) => number }) {
+  const groups: MetricHistory['marks'][] = [];
   for (const m of marks) {
     if (groups.length && x(m.at) - x(groups.at(-1)![0]!.at) < labelRoom) groups.at(-1)!.push(m);
     else groups.push([m]);
   }
-  const name = (m: Past['marks'][0]) => (m.what === 'start' ? 'Start' : 'Backup');
-  const whole = (m: Past['marks'][0]) => (m.took_ms ? `${name(m)}, ${lasting(m.took_ms)}` : name(m));
+  const name = (m: MetricHistory['marks'][0]) => (m.what === 'start' ? 'Start' : 'Backup');
+  const whole = (m: MetricHistory['marks'][0]) => (m.took_ms ? `${name(m)}, ${formatDuration(m.took_ms)}` : name(m));
   return groups.map((group) => (
     <g class="note">
-      <title>{group.map((m) => `${instant(m.at)}: ${whole(m)} (${m.name})`).join('\n')}</title>
+      <title>{group.map((m) => `${formatTimestamp(m.at)}: ${whole(m)} (${m.name})`).join('\n')}</title>
       <path d={group.map((m) => `M${x(m.at)} -6V${m.what === 'start' || group.length < 4 ? height : 4}`).join('')} />
       <text x={x(group[0]!.at)} y={-11} text-anchor="middle">
         {group.length === 1 ? whole(group[0]!) : [...new Set(group.map(name))].join(', ')}
@@ -107,9 +107,9 @@ function Marks({ marks, x }: { marks: Past['marks']; x: (at: string) => number }
   ));
 }
 
-/** Spark shows the last points of a figure, from 0 up. */
-export function Spark({ past, figure }: { past: Past; figure: Figure }) {
-  const values = runs(past, figure)
+/** Sparkline shows the last points of a figure, from 0 up. */
+export function Sparkline({ past, figure }: { past: MetricHistory; figure: Metric }) {
+  const values = lineSegments(past, figure)
     .flat()
     .slice(-40)
     .map(([, value]) => value);

@@ -1,9 +1,9 @@
 // The nodes of a cluster, as this one sees them.
 
 import { Icon } from '../ui/icons.tsx';
-import { useAsk } from './api.ts';
-import { bytes, lasting, moment, number } from './metrics.ts';
-import { Card, Facts, Page, Table } from './components.tsx';
+import { useQuery } from './api.ts';
+import { formatBytes, formatDuration, formatDateTime, formatNumber } from './metrics.ts';
+import { Card, PropertyList, Page, Table } from './components.tsx';
 
 interface Node {
   name: string;
@@ -30,7 +30,7 @@ interface Status {
 
 const State = ({ running, ready, away_ms = 0 }: Node) => (
   <span class={`chip ${ready ? 'good' : running ? 'warn' : 'bad'}`}>
-    {ready ? 'ready' : running ? 'not ready' : `away for ${lasting(away_ms)}`}
+    {ready ? 'ready' : running ? 'not ready' : `away for ${formatDuration(away_ms)}`}
   </span>
 );
 
@@ -42,12 +42,12 @@ export const Cluster = () => (
   <Page
     title="Cluster"
     says="Each node has all data. A cluster works while most of its nodes with a vote do."
-    asked={useAsk<Status>('cluster', undefined, () => 1000)}
+    asked={useQuery<Status>('cluster', undefined, () => 1000)}
   >
     {({ node, leader, nodes, spare, verdict }) =>
       nodes.length ? (
         <>
-          <Facts
+          <PropertyList
             all={{ Safety: verdict, Leader: leader ?? 'none', 'Spare nodes': Math.max(0, spare), 'Seen from': node }}
           />
           <Card>
@@ -59,12 +59,12 @@ export const Cluster = () => (
                 ['Node', (n) => n.name],
                 ['State', State],
                 ['Role', (n) => (n.role === 'leader' ? <b>leader</b> : n.role)],
-                ['Entries behind', ifRunning((n) => number(n.behind)), 'num'],
-                ['Clients', ifRunning((n) => number(n.connections)), 'num'],
-                ['Free', ifRunning((n) => bytes(n.free_bytes)), 'num'],
+                ['Entries behind', ifRunning((n) => formatNumber(n.behind)), 'num'],
+                ['Clients', ifRunning((n) => formatNumber(n.connections)), 'num'],
+                ['Free', ifRunning((n) => formatBytes(n.free_bytes)), 'num'],
                 ['Clock ahead', ifRunning((n) => `${n.ahead_ms} ms`), 'num'],
                 ['Version', (n) => n.version || '–'],
-                ['Backup', (n) => moment(n.backup)],
+                ['Backup', (n) => formatDateTime(n.backup)],
                 ['Address', (n) => n.address],
               ]}
             />

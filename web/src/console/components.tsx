@@ -4,14 +4,14 @@ import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { ask, curl, tenant, type Asked } from './api.ts';
-import { minute, report, type Report } from './metrics.ts';
+import { apiRequest, curl, tenant, type Query } from './api.ts';
+import { formatTime, report, type Report } from './metrics.ts';
 
 interface PageProps<T> {
   title: string;
   says?: ComponentChildren;
   tools?: ComponentChildren;
-  asked: Asked<T>;
+  asked: Query<T>;
   children: (answer: T) => ComponentChildren;
 }
 
@@ -33,8 +33,8 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
           class="button little"
           onClick={() =>
             copy().then(
-              () => tell('Copied. Run it on the server’s machine.'),
-              () => tell(command),
+              () => showToast('Copied. Run it on the server’s machine.'),
+              () => showToast(command),
             )
           }
         >
@@ -69,7 +69,7 @@ export const Notice = ({ what, why, since }: Report['notices'][0]) => (
   <span class="grow">
     <b>
       {what}
-      {since && `, since ${minute(since)}`}.
+      {since && `, since ${formatTime(since)}`}.
     </b>{' '}
     {why}
   </span>
@@ -148,7 +148,7 @@ export function Table<T>({
   );
 }
 
-export const Facts = ({ all }: { all: Record<string, ComponentChildren> }) => (
+export const PropertyList = ({ all }: { all: Record<string, ComponentChildren> }) => (
   <dl class="card part facts">
     {Object.entries(all).map(([name, value]) => (
       <div>
@@ -177,8 +177,8 @@ export const Tabs = ({
   </div>
 );
 
-/** Asks is one field and one button. */
-export function Asks({
+/** InputForm is one field and one button. */
+export function InputForm({
   field,
   first,
   button,
@@ -238,7 +238,7 @@ export function useFilter(): [ComponentChildren, (row: object) => boolean] {
   ];
 }
 
-export interface Paged<T> {
+export interface ResultPage<T> {
   items: T[];
   next?: number;
 }
@@ -284,13 +284,13 @@ export const UserLink = ({ id }: { id?: string }) =>
   ) : (
     <>–</>
   );
-export const TalkLink = ({ id }: { id: number | string }) => <a href={`#/conversations/${id}`}>{id}</a>;
+export const ConversationLink = ({ id }: { id: number | string }) => <a href={`#/conversations/${id}`}>{id}</a>;
 
 const told = signal('');
 const toldFor = 6000;
 let forget = 0;
 
-export function tell(what: string) {
+export function showToast(what: string) {
   told.value = what;
   clearTimeout(forget);
   forget = self.setTimeout(() => {
@@ -298,14 +298,14 @@ export function tell(what: string) {
   }, toldFor);
 }
 
-/** act changes something, and says how it went. */
-export const act = (path: string, body: object, done: string) =>
-  ask(path, body).then(
-    () => tell(done),
-    (no: Error) => tell(no.message),
+/** runAction changes something, and says how it went. */
+export const runAction = (path: string, body: object, done: string) =>
+  apiRequest(path, body).then(
+    () => showToast(done),
+    (no: Error) => showToast(no.message),
   );
 
-interface Doubt {
+interface Confirmation {
   title: string;
   says: string;
   field?: string;
@@ -313,24 +313,24 @@ interface Doubt {
   does: (text: string) => void;
 }
 
-/** doubt is what the operator is asked before something happens to a person. */
-export const doubt = signal<Doubt | undefined>(undefined);
+/** confirmation is what the operator is asked before something happens to a person. */
+export const confirmation = signal<Confirmation | undefined>(undefined);
 
-/** Above is what lies over the page. */
-export const Above = () => (
+/** Overlays is what lies over the page. */
+export const Overlays = () => (
   <>
-    {doubt.value && <Sure {...doubt.value} />}
+    {confirmation.value && <ConfirmDialog {...confirmation.value} />}
     <div class="toast" role="status">
       {told.value && <p class="card">{told.value}</p>}
     </div>
   </>
 );
 
-function Sure({ title, says, field, button, does }: Doubt) {
+function ConfirmDialog({ title, says, field, button, does }: Confirmation) {
   const box = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => box.current!.showModal(), []);
   const close = () => {
-    doubt.value = undefined;
+    confirmation.value = undefined;
   };
   return (
     <dialog class="over card" ref={box} aria-label={title} onClose={close}>

@@ -2,12 +2,12 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { once, tenant, useAsk } from './api.ts';
-import { instant, moment, number } from './metrics.ts';
-import { Asks, Card, Facts, Page, Table, TalkLink, useFilter, usePages, UserLink, type Paged } from './components.tsx';
-import { Recorded } from './users.tsx';
+import { noPolling, tenant, useQuery } from './api.ts';
+import { formatTimestamp, formatDateTime, formatNumber } from './metrics.ts';
+import { InputForm, Card, PropertyList, Page, Table, ConversationLink, useFilter, usePages, UserLink, type ResultPage } from './components.tsx';
+import { AuditNotice } from './users.tsx';
 
-interface Talk {
+interface ConversationInfo {
   id: number;
   type: string;
   name?: string;
@@ -15,7 +15,7 @@ interface Talk {
   messages: number;
   created?: string;
   active?: string;
-  members: Paged<{ user: string; role: string; joined?: string }>;
+  members: ResultPage<{ user: string; role: string; joined?: string }>;
 }
 
 export function Conversations() {
@@ -25,14 +25,14 @@ export function Conversations() {
       title="Conversations"
       says={
         <>
-          The console shows no messages. <Recorded />
+          The console shows no messages. <AuditNotice />
         </>
       }
-      asked={useAsk<Paged<Talk>>('conversations', { tenant: tenant.value, after }, once)}
+      asked={useQuery<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
-          <Asks
+          <InputForm
             field="Number of a conversation"
             button="Find"
             does={(id) => {
@@ -45,12 +45,12 @@ export function Conversations() {
               rows={page.items}
               none={['chats', 'There are none.']}
               columns={[
-                ['Number', (c) => <TalkLink id={c.id} />],
+                ['Number', (c) => <ConversationLink id={c.id} />],
                 ['Type', (c) => c.type],
                 ['Name', (c) => <bdi>{c.name}</bdi>, 'long'],
-                ['Members', (c) => number(c.size), 'num'],
-                ['Messages', (c) => number(c.messages), 'num'],
-                ['Last event', (c) => moment(c.active), 'num'],
+                ['Members', (c) => formatNumber(c.size), 'num'],
+                ['Messages', (c) => formatNumber(c.messages), 'num'],
+                ['Last event', (c) => formatDateTime(c.active), 'num'],
               ]}
             />
           </Card>
@@ -63,23 +63,23 @@ export function Conversations() {
 
 export function Conversation({ id }: { id: string }) {
   const [after, pages] = usePages();
-  const asked = useAsk<Talk>(
+  const asked = useQuery<ConversationInfo>(
     'conversation',
     { tenant: tenant.value, id: /^\d{1,16}$/.test(id) ? Number(id) : 0, after },
-    once,
+    noPolling,
   );
   return (
-    <Page title={asked.answer?.name ?? `Conversation ${id}`} says={<Recorded />} asked={asked}>
+    <Page title={asked.answer?.name ?? `Conversation ${id}`} says={<AuditNotice />} asked={asked}>
       {(c) => (
         <>
-          <Facts
+          <PropertyList
             all={{
               Number: c.id,
               Type: c.type,
-              Members: number(c.size),
-              'Messages ever sent': number(c.messages),
-              Created: moment(c.created),
-              'Last event': moment(c.active),
+              Members: formatNumber(c.size),
+              'Messages ever sent': formatNumber(c.messages),
+              Created: formatDateTime(c.created),
+              'Last event': formatDateTime(c.active),
             }}
           />
           <Card title="Members">
@@ -90,7 +90,7 @@ export function Conversation({ id }: { id: string }) {
               columns={[
                 ['User', (m) => <UserLink id={m.user} />],
                 ['Role', (m) => m.role],
-                ['Joined', (m) => moment(m.joined), 'num'],
+                ['Joined', (m) => formatDateTime(m.joined), 'num'],
               ]}
             />
           </Card>
@@ -101,12 +101,12 @@ export function Conversation({ id }: { id: string }) {
   );
 }
 
-interface Happening {
+interface LiveEvent {
   conversation_id: number;
   event: { type: string; seq: number; at: number; by?: string };
 }
 interface Tail {
-  events: Happening[];
+  events: LiveEvent[];
   after: number;
   missed?: boolean;
 }
@@ -117,12 +117,12 @@ const [mostEvents, liveEvery] = [200, 1000];
 export function Live() {
   const [[filter, has], seen, paused, missed] = [
     useFilter(),
-    useSignal<Happening[]>([]),
-    useSignal<Happening[] | undefined>(undefined),
+    useSignal<LiveEvent[]>([]),
+    useSignal<LiveEvent[] | undefined>(undefined),
     useSignal(false),
   ];
   const who = useMemo(() => String(Math.random()).slice(2), []);
-  const asked = useAsk<Tail>(
+  const asked = useQuery<Tail>(
     'live',
     { tenant: tenant.value, who },
     () => liveEvery,
@@ -137,7 +137,7 @@ export function Live() {
       title="Live"
       says={
         <>
-          Who does what, and where, without content. <Recorded />
+          Who does what, and where, without content. <AuditNotice />
         </>
       }
       asked={{ ...asked, body: { ...asked.body, after: asked.answer?.after } }}
@@ -162,10 +162,10 @@ export function Live() {
               rows={(paused.value ?? seen.value).filter(has)}
               none={['clock', 'Waiting for something to happen.']}
               columns={[
-                ['When', (h) => instant(h.event.at)],
+                ['When', (h) => formatTimestamp(h.event.at)],
                 ['Event', (h) => h.event.type],
                 ['By', (h) => <UserLink id={h.event.by} />],
-                ['Conversation', (h) => <TalkLink id={h.conversation_id} />, 'num'],
+                ['Conversation', (h) => <ConversationLink id={h.conversation_id} />, 'num'],
                 ['Seq', (h) => h.event.seq, 'num'],
               ]}
             />

@@ -1,9 +1,9 @@
 // What the server sends: webhooks, dead letters, and the codes of a development server.
 
 import { useEffect } from 'preact/hooks';
-import { once, tenant, useAsk } from './api.ts';
-import { count, instant, lasting, number, report } from './metrics.ts';
-import { act, Card, Facts, Page, Table, TalkLink } from './components.tsx';
+import { noPolling, tenant, useQuery } from './api.ts';
+import { count, formatTimestamp, formatDuration, formatNumber, report } from './metrics.ts';
+import { runAction, Card, PropertyList, Page, Table, ConversationLink } from './components.tsx';
 
 interface Attempt {
   at: string;
@@ -24,7 +24,7 @@ interface Webhook {
 
 const often = () => 2000;
 
-const Answer = ({ to: a }: { to: Attempt }) => (
+const AttemptResult = ({ to: a }: { to: Attempt }) => (
   <>
     <span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span>{' '}
     {a.error?.replace(/^the endpoint answered \d+/, 'not delivered') ?? 'delivered'}
@@ -32,9 +32,9 @@ const Answer = ({ to: a }: { to: Attempt }) => (
 );
 
 export function Webhooks() {
-  const asked = useAsk<Webhook>('webhooks', { tenant: tenant.value }, often);
+  const asked = useQuery<Webhook>('webhooks', { tenant: tenant.value }, often);
   const again = (a?: Attempt) =>
-    act(
+    runAction(
       'webhooks/again',
       { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq },
       'On its way. The answer appears at the top of the list.',
@@ -55,11 +55,11 @@ export function Webhooks() {
       {({ configured, host, failures, waiting, attempts }) => (
         <>
           {configured && (
-            <Facts
+            <PropertyList
               all={{
                 Endpoint: host,
-                'Last answer': attempts?.[0] ? <Answer to={attempts[0]} /> : '–',
-                'Failures in a row': number(failures),
+                'Last answer': attempts?.[0] ? <AttemptResult to={attempts[0]} /> : '–',
+                'Failures in a row': formatNumber(failures),
                 Waiting: count(waiting, 'conversation'),
               }}
             />
@@ -75,12 +75,12 @@ export function Webhooks() {
                   : `There is no webhook. Set url and secret in [tenants.${tenant.value}.webhook], and send the server SIGHUP.`,
               ]}
               columns={[
-                ['When', (a) => instant(a.at)],
+                ['When', (a) => formatTimestamp(a.at)],
                 ['Event', (a) => a.type],
-                ['Conversation', (a) => (a.conversation_id ? <TalkLink id={a.conversation_id} /> : '–')],
+                ['Conversation', (a) => (a.conversation_id ? <ConversationLink id={a.conversation_id} /> : '–')],
                 ['Seq', (a) => a.seq, 'num'],
-                ['Answer', (a) => <Answer to={a} />, 'long'],
-                ['Took', (a) => lasting(a.took_ms), 'num'],
+                ['Answer', (a) => <AttemptResult to={a} />, 'long'],
+                ['Took', (a) => formatDuration(a.took_ms), 'num'],
                 [
                   '',
                   (a) =>
@@ -100,7 +100,7 @@ export function Webhooks() {
   );
 }
 
-interface Letter {
+interface DeadLetter {
   from: string;
   number: number;
   method: string;
@@ -110,12 +110,12 @@ interface Letter {
 }
 
 export function DeadLetters() {
-  const asked = useAsk<{ total: number; letters: Letter[] }>('deadletters', undefined, once);
+  const asked = useQuery<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
   useEffect(() => {
     if (asked.answer) asked.again();
   }, [report.value.dead_letters > 0]); // Not more often: the server also searches all timers.
   const replay = () =>
-    act('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
+    runAction('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
   return (
     <Page
       title="Dead letters"
@@ -130,7 +130,7 @@ export function DeadLetters() {
       }
     >
       {({ total, letters }) => (
-        <Card title={total > letters.length ? `The first ${number(letters.length)} of ${number(total)}` : undefined}>
+        <Card title={total > letters.length ? `The first ${formatNumber(letters.length)} of ${formatNumber(total)}` : undefined}>
           <Table
             of="Dead letters"
             rows={letters}
@@ -140,8 +140,8 @@ export function DeadLetters() {
               ['From', (l) => l.from],
               ['Number or seq', (l) => l.number, 'num'],
               ['Why', (l) => l.reason, 'long'],
-              ['Sent', (l) => instant(l.sent), 'num'],
-              ['Given up', (l) => instant(l.parked_at), 'num'],
+              ['Sent', (l) => formatTimestamp(l.sent), 'num'],
+              ['Given up', (l) => formatTimestamp(l.parked_at), 'num'],
             ]}
           />
         </Card>
@@ -154,7 +154,7 @@ export const Mailbox = () => (
   <Page
     title="Mailbox"
     says="A development server sends no mail and no SMS. Its codes are here, the latest first."
-    asked={useAsk<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
+    asked={useQuery<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
   >
     {({ codes }) => (
       <Card>
@@ -166,7 +166,7 @@ export const Mailbox = () => (
             ['Code', (c) => c.code],
             ['To', (c) => c.to, 'long'],
             ['By', (c) => c.by],
-            ['When', (c) => instant(c.at), 'num'],
+            ['When', (c) => formatTimestamp(c.at), 'num'],
           ]}
         />
       </Card>

@@ -7,19 +7,19 @@ import '../ui/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
 import { Ages } from './ages.tsx';
-import { enter, leave, outside, tenant, useAsk } from './api.ts';
+import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
 import { DeadLetters, Mailbox, Webhooks } from './deliveries.tsx';
-import { lasting, report, type Report } from './metrics.ts';
+import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
-import { Above, doubt } from './components.tsx';
+import { Overlays, confirmation } from './components.tsx';
 import { Configuration, Log } from './process.tsx';
 import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Inspections, User, Users } from './users.tsx';
 
-interface Place {
+interface NavItem {
   path: string;
   name: string;
   icon: IconName;
@@ -28,8 +28,8 @@ interface Place {
   under?: string;
 }
 
-const places: Place[] = [
-  { path: '', name: 'Overview', icon: 'pulse' },
+const places: NavItem[] = [
+  { path: '', name: 'Overview', icon: 'activity' },
   { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
   { path: 'reports', name: 'Reports', icon: 'shield', All: Reports, One: OneReport },
   { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
@@ -49,7 +49,7 @@ const places: Place[] = [
 const address = signal('');
 
 function Console() {
-  const asked = useAsk<Report>('overview', { span: span.value });
+  const asked = useQuery<Report>('overview', { span: span.value });
   if (asked.answer) report.value = asked.answer;
   if (!report.value) return asked.failed ? <SignIn why={asked.failed} /> : null;
   const { tenants } = report.value.server;
@@ -58,7 +58,7 @@ function Console() {
   const place = places.find((p) => p.path === path) ?? places[0]!;
   return (
     <div class="frame console">
-      <Side at={place} silent={Boolean(asked.failed)} />
+      <Sidebar at={place} silent={Boolean(asked.failed)} />
       <main class="board scroll" key={`${tenant.value} ${address.value}`}>
         {id && place.One ? (
           <place.One id={new URLSearchParams(`id=${id}`).get('id')!} />
@@ -68,17 +68,17 @@ function Console() {
           <Overview asked={asked} />
         )}
       </main>
-      <Above />
+      <Overlays />
     </div>
   );
 }
 
-function Side({ at, silent }: { at: Place; silent: boolean }) {
+function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
   const { server, notices, dead_letters, at: now } = report.value;
   useEffect(() => {
     document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [at]);
-  const offered = (p: Place) =>
+  const offered = (p: NavItem) =>
     p.All === Mailbox ? server.mailbox : p.All !== Ages || p === at || notices.some((n) => n.page === p.path);
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
   return (
@@ -124,10 +124,10 @@ function Side({ at, silent }: { at: Place; silent: boolean }) {
           <span class="faint">
             {silent
               ? 'does not answer'
-              : `${server.version}, up ${lasting(Date.parse(now) - Date.parse(server.started))}`}
+              : `${server.version}, up ${formatDuration(Date.parse(now) - Date.parse(server.started))}`}
           </span>
         </span>
-        <button class="icon" aria-label="Sign out of the console" title="Sign out" onClick={leave}>
+        <button class="icon" aria-label="Sign out of the console" title="Sign out" onClick={signOut}>
           <Icon name="out" />
         </button>
       </footer>
@@ -145,11 +145,11 @@ const SignIn = ({ why }: { why: string }) => (
   </main>
 );
 
-const App = () => (outside.value === undefined ? <Console /> : <SignIn why={outside.value} />);
+const App = () => (signInError.value === undefined ? <Console /> : <SignIn why={signInError.value} />);
 
 async function go() {
-  await enter();
-  [address.value, doubt.value] = [location.hash, undefined];
+  await signIn();
+  [address.value, confirmation.value] = [location.hash, undefined];
 }
 
 addEventListener('hashchange', go);

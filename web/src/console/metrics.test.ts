@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { bytes, number, roundStep, runs } from './metrics.ts';
+import { formatBytes, formatNumber, roundStep, lineSegments } from './metrics.ts';
 
 const at = (ms: number) => new Date(ms).toISOString();
 
 test('a line ends where a figure is missing, and at a restart', () => {
   const points = [1, 0, undefined, 3, 4, 5].map((send_ms, i) => ({ at: at(10 * i), figures: { send_ms } }));
-  const lines = runs(
+  const lines = lineSegments(
     {
       from: at(0),
       step_seconds: 10,
@@ -21,7 +21,7 @@ test('a line ends where a figure is missing, and at a restart', () => {
 });
 
 test('what is not known is not 0', () => {
-  expect([number(), number(0), bytes().trim(), bytes(0), bytes(24_600_000_000)]).toEqual([
+  expect([formatNumber(), formatNumber(0), formatBytes().trim(), formatBytes(0), formatBytes(24_600_000_000)]).toEqual([
     '–',
     '0',
     '–',

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 
-export type Figure =
+export type Metric =
   | 'connected'
   | 'messages_per_second'
   | 'send_ms'
@@ -14,12 +14,12 @@ export type Figure =
   | 'free_bytes'
   | 'store_bytes'
   | 'file_bytes';
-export type Figures = Partial<Record<Figure, number>>;
+export type Metrics = Partial<Record<Metric, number>>;
 export interface Point {
   at: string;
-  figures: Figures;
+  figures: Metrics;
 }
-export interface Past {
+export interface MetricHistory {
   from: string;
   step_seconds: number;
   points: Point[];
@@ -30,27 +30,27 @@ export interface Report {
   server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
   at: string;
   notices: { what: string; why: string; page?: string; tenant?: string; since?: string }[];
-  now: Figures;
+  now: Metrics;
   budget_ms: number;
   dead_letters: number;
   methods: { name: string; calls: number; refused: number; p50_ms: number; p99_ms: number }[];
-  chart: Past;
+  chart: MetricHistory;
 }
 
 /** report is the latest one. No page is drawn before the first. */
 export const report = signal<Report>(undefined!);
 
-export const number = (n?: number) =>
+export const formatNumber = (n?: number) =>
   n?.toLocaleString('en', { maximumFractionDigits: n < 1 ? 2 : n < 100 ? 1 : 0 }) ?? '–';
-export const count = (n: number, what: string) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
+export const count = (n: number, what: string) => `${formatNumber(n)} ${what}${n === 1 ? '' : 's'}`;
 
 export function size(n?: number): [value: string, unit: string] {
   const power = Math.min(4, Math.floor(Math.log10(n || 1) / 3));
-  return n === undefined ? ['–', ''] : [number(n / 1000 ** power), ['B', 'KB', 'MB', 'GB', 'TB'][power]!];
+  return n === undefined ? ['–', ''] : [formatNumber(n / 1000 ** power), ['B', 'KB', 'MB', 'GB', 'TB'][power]!];
 }
-export const bytes = (n?: number) => size(n).join(' ');
+export const formatBytes = (n?: number) => size(n).join(' ');
 
-export function lasting(ms: number) {
+export function formatDuration(ms: number) {
   const [length, unit] =
     (
       [
@@ -59,28 +59,28 @@ export function lasting(ms: number) {
         [60_000, 'minute'],
       ] as const
     ).find(([one]) => ms >= 2 * one) ?? [];
-  return length ? count(Math.floor(ms / length), unit!) : ms < 1000 ? `${number(ms)} ms` : `${Math.round(ms / 1000)} s`;
+  return length ? count(Math.floor(ms / length), unit!) : ms < 1000 ? `${formatNumber(ms)} ms` : `${Math.round(ms / 1000)} s`;
 }
 
 function written(how: Intl.DateTimeFormatOptions) {
   const format = new Intl.DateTimeFormat('en-GB', how);
   return (at?: string | number) => (at ? format.format(new Date(at)) : '–');
 }
-export const moment = written({ dateStyle: 'medium', timeStyle: 'short' });
-export const instant = written({
+export const formatDateTime = written({ dateStyle: 'medium', timeStyle: 'short' });
+export const formatTimestamp = written({
   day: 'numeric',
   month: 'short',
   hour: '2-digit',
   minute: '2-digit',
   second: '2-digit',
 });
-export const minute = written({ timeStyle: 'short' });
-export const date = written({ day: 'numeric', month: 'short' });
-/** day is for times that the server has rounded to its day. */
-export const day = written({ dateStyle: 'medium', timeZone: 'UTC' });
+export const formatTime = written({ timeStyle: 'short' });
+export const formatDate = written({ day: 'numeric', month: 'short' });
+/** formatDay is for times that the server has rounded to its day. */
+export const formatDay = written({ dateStyle: 'medium', timeZone: 'UTC' });
 
-/** runs are the values of a figure, in pieces: a line ends where the server did not run, or did not know. */
-export function runs({ points, marks }: Past, figure: Figure): [at: number, value: number][][] {
+/** lineSegments are the values of a figure, in pieces: a line ends where the server did not run, or did not know. */
+export function lineSegments({ points, marks }: MetricHistory, figure: Metric): [at: number, value: number][][] {
   const starts = marks.filter((m) => m.what === 'start').map((m) => Date.parse(m.at));
   const all: [number, number][][] = [];
   let last: number | undefined;

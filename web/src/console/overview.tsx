@@ -2,9 +2,9 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
-import { once, tenant, useAsk, type Asked } from './api.ts';
-import { Chart, Spark } from './chart.tsx';
-import { bytes, number, report, size, type Figure, type Report } from './metrics.ts';
+import { noPolling, tenant, useQuery, type Query } from './api.ts';
+import { Chart, Sparkline } from './chart.tsx';
+import { formatBytes, formatNumber, report, size, type Metric, type Report } from './metrics.ts';
 import { Card, Notice, Page, Table, Tabs } from './components.tsx';
 import type { Tables } from './storage.tsx';
 
@@ -13,7 +13,7 @@ export const span = signal('hour');
 /** few is how many tables and methods are shown at first. */
 const few = 5;
 
-export function Overview({ asked }: { asked: Asked<Report> }) {
+export function Overview({ asked }: { asked: Query<Report> }) {
   return (
     <Page
       title="Overview"
@@ -42,26 +42,26 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
             </section>
           )}
           <div class="figs">
-            <Fig name="Connected" figure="connected" unit="" hint="sockets; HTTP is not counted" />
-            <Fig name="Messages" figure="messages_per_second" unit="a second" hint="in the last half minute" />
-            <Fig name="Send to durable" figure="send_ms" unit="ms, p99" hint={`budget ${budget_ms} ms`} />
-            <Fig name="Free disk" figure="free_bytes" hint={`the store has ${bytes(now.store_bytes)}`} />
+            <MetricTile name="Connected" figure="connected" unit="" hint="sockets; HTTP is not counted" />
+            <MetricTile name="Messages" figure="messages_per_second" unit="a second" hint="in the last half minute" />
+            <MetricTile name="Send to durable" figure="send_ms" unit="ms, p99" hint={`budget ${budget_ms} ms`} />
+            <MetricTile name="Free disk" figure="free_bytes" hint={`the store has ${formatBytes(now.store_bytes)}`} />
           </div>
           <Chart past={chart} until={at} />
           <div class="figs">
-            <Fig name="Write to disk" figure="disk_ms" unit="ms, p99" hint="each message waits for one" />
-            <Fig name="Calls waiting" figure="calls_waiting" unit="" hint="accepted, not yet answered" />
-            <Fig
+            <MetricTile name="Write to disk" figure="disk_ms" unit="ms, p99" hint="each message waits for one" />
+            <MetricTile name="Calls waiting" figure="calls_waiting" unit="" hint="accepted, not yet answered" />
+            <MetricTile
               name="Processor"
               figure="cores_used"
-              unit={`of ${number(now.cores)} cores`}
+              unit={`of ${formatNumber(now.cores)} cores`}
               hint="used by this server"
             />
-            <Fig name="Memory" figure="memory_bytes" hint="with the store’s cache" />
+            <MetricTile name="Memory" figure="memory_bytes" hint="with the store’s cache" />
           </div>
           <div class="pair">
-            <Largest />
-            <Slowest />
+            <LargestTables />
+            <SlowestMethods />
           </div>
         </>
       )}
@@ -70,9 +70,9 @@ export function Overview({ asked }: { asked: Asked<Report> }) {
 }
 
 /** Without a unit a figure is in bytes. */
-function Fig({ name, figure, unit, hint }: { name: string; figure: Figure; unit?: string; hint: string }) {
+function MetricTile({ name, figure, unit, hint }: { name: string; figure: Metric; unit?: string; hint: string }) {
   const { now, chart } = report.value;
-  const [value, of] = unit === undefined ? size(now[figure]) : [number(now[figure]), unit];
+  const [value, of] = unit === undefined ? size(now[figure]) : [formatNumber(now[figure]), unit];
   return (
     <section class="card fig">
       <h2>{name}</h2>
@@ -80,13 +80,13 @@ function Fig({ name, figure, unit, hint }: { name: string; figure: Figure; unit?
         <b>{value}</b> {of}
       </p>
       <span class="small faint">{hint}</span>
-      <Spark past={chart} figure={figure} />
+      <Sparkline past={chart} figure={figure} />
     </section>
   );
 }
 
-function Largest() {
-  const { tables = [], counted = 1 } = useAsk<Tables>('storage', { tenant: tenant.value }, once).answer ?? {};
+function LargestTables() {
+  const { tables = [], counted = 1 } = useQuery<Tables>('storage', { tenant: tenant.value }, noPolling).answer ?? {};
   return (
     <Card
       title={counted < 1 ? 'Storage by table, partly counted' : 'Storage by table'}
@@ -102,7 +102,7 @@ function Largest() {
             <span class="cut">
               <b>{t.name}</b> <span class="faint">{t.purpose}</span>
             </span>
-            <span class="num">{bytes(t.bytes)}</span>
+            <span class="num">{formatBytes(t.bytes)}</span>
             <i style={{ width: `${(100 * t.bytes) / (tables[0]!.bytes || 1)}%` }} />
           </li>
         ))}
@@ -111,7 +111,7 @@ function Largest() {
   );
 }
 
-function Slowest() {
+function SlowestMethods() {
   const [{ methods, budget_ms, at, server }, all] = [report.value, useSignal(false)];
   return (
     <Card
@@ -132,13 +132,13 @@ function Slowest() {
       <Table
         of="Methods"
         rows={all.value ? methods : methods.slice(0, few)}
-        none={['pulse', 'Nobody has called a method yet.']}
+        none={['activity', 'Nobody has called a method yet.']}
         columns={[
           ['Method', (m) => m.name],
-          ['Calls', (m) => number(m.calls), 'num'],
-          ['p50', (m) => number(m.p50_ms), 'num'],
-          ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{number(m.p99_ms)}</span>, 'num'],
-          ['Refused', (m) => number(m.refused), 'num'],
+          ['Calls', (m) => formatNumber(m.calls), 'num'],
+          ['p50', (m) => formatNumber(m.p50_ms), 'num'],
+          ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{formatNumber(m.p99_ms)}</span>, 'num'],
+          ['Refused', (m) => formatNumber(m.refused), 'num'],
         ]}
       />
     </Card>

@@ -1,8 +1,8 @@
 // The running process: what it has logged, and how it is configured.
 
 import { useSignal } from '@preact/signals';
-import { useAsk } from './api.ts';
-import { instant, number } from './metrics.ts';
+import { useQuery } from './api.ts';
+import { formatTimestamp, formatNumber } from './metrics.ts';
 import { Card, Page, Table, Tabs, useFilter } from './components.tsx';
 
 interface Line {
@@ -26,7 +26,7 @@ export function Log() {
     <Page
       title="Log"
       says="The latest 1,000 lines since the server started, the last one first."
-      asked={useAsk<{ lines: Line[] }>('log', {}, () => 2000)}
+      asked={useQuery<{ lines: Line[] }>('log', {}, () => 2000)}
     >
       {({ lines }) => (
         <>
@@ -46,13 +46,13 @@ export function Log() {
               rows={lines.filter((l) => has(l) && (only === 'all' || trouble[l.level])).reverse()}
               none={['file', lines.length ? 'No line matches.' : 'Nothing was logged.']}
               columns={[
-                ['When', (l) => instant(l.time)],
+                ['When', (l) => formatTimestamp(l.time)],
                 ['Level', (l) => <span class={`chip ${trouble[l.level] ?? ''}`}>{l.level.toLowerCase()}</span>],
                 [
                   'Message',
                   (l) => (
                     <>
-                      {l.msg} {l.times > 1 && <span class="chip">{number(l.times)} times</span>}
+                      {l.msg} {l.times > 1 && <span class="chip">{formatNumber(l.times)} times</span>}
                       <p>
                         <code class="lines soft">{details(l)}</code>
                       </p>
@@ -84,7 +84,7 @@ export function Configuration() {
     <Page
       title="Configuration"
       says="What is in effect, without secrets. To change it, edit the file and send the server SIGHUP; what needs a restart is marked here."
-      asked={useAsk<{ settings: Setting[] }>('configuration', {})}
+      asked={useQuery<{ settings: Setting[] }>('configuration', {})}
     >
       {({ settings }) => (
         <>

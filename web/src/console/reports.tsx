@@ -3,27 +3,27 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ReportCaseItem } from '../api/types.gen.ts';
-import { spelled } from '../tribes/extract-text.ts';
-import { ask, once, tenant, useAsk } from './api.ts';
-import { moment } from './metrics.ts';
-import { Card, doubt, Facts, Page, Table, tell, usePages, UserLink } from './components.tsx';
-import { Recorded } from './users.tsx';
+import { extractText } from '../tribes/extract-text.ts';
+import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
+import { formatDateTime } from './metrics.ts';
+import { Card, confirmation, PropertyList, Page, Table, showToast, usePages, UserLink } from './components.tsx';
+import { AuditNotice } from './users.tsx';
 
-interface Place {
+interface ConversationInfo {
   id: number;
   type: string;
   name?: string;
   size: number;
 }
-interface Waiting {
+interface OpenCase {
   conversation: number;
   case: number;
   kind: string;
   grave: boolean;
   since: string;
-  place?: Place;
+  place?: ConversationInfo;
 }
-interface Which {
+interface CaseRef {
   tenant: string;
   conversation: number;
   case: number;
@@ -51,7 +51,7 @@ const reasons: Record<string, string> = {
   OTHER: 'Something else',
 };
 
-const Where = ({ place }: { place?: Place }) =>
+const ConversationLabel = ({ place }: { place?: ConversationInfo }) =>
   place ? (
     <a href={`#/conversations/${place.id}`}>
       <bdi>{place.name || `A ${place.type}`}</bdi>
@@ -67,7 +67,7 @@ export function Reports() {
     <Page
       title="Reports"
       says={says}
-      asked={useAsk<{ items: Waiting[]; next?: string }>('reports', { tenant: tenant.value, after }, once)}
+      asked={useQuery<{ items: OpenCase[]; next?: string }>('reports', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
@@ -86,8 +86,8 @@ export function Reports() {
                     </>
                   ),
                 ],
-                ['In', (w) => <Where place={w.place} />, 'long'],
-                ['Since', (w) => moment(w.since), 'num'],
+                ['In', (w) => <ConversationLabel place={w.place} />, 'long'],
+                ['Since', (w) => formatDateTime(w.since), 'num'],
               ]}
             />
           </Card>
@@ -101,29 +101,29 @@ export function Reports() {
 export function Report({ id }: { id: string }) {
   const [conversation = 0, number = 0] = id.split('-').map(Number);
   const which = { tenant: tenant.value, conversation, case: number };
-  const asked = useAsk<{ place?: Place; files: string[]; item: ReportCaseItem }>('reports/case', which, once);
+  const asked = useQuery<{ place?: ConversationInfo; files: string[]; item: ReportCaseItem }>('reports/case', which, noPolling);
   return (
     <Page
       title="Report"
       says={
         <>
-          As it was when it was first reported. <Recorded />
+          As it was when it was first reported. <AuditNotice />
         </>
       }
       asked={asked}
     >
       {({ place, files, item: { about = {}, content, reports = [] } }) => {
-        const { texts, addresses } = spelled(content ?? {});
+        const { texts, addresses } = extractText(content ?? {});
         const shared = content?.shared_post;
         return (
           <>
-            <Facts
+            <PropertyList
               all={{
                 About: kinds[about.kind!.toLowerCase()],
-                In: <Where place={place} />,
+                In: <ConversationLabel place={place} />,
                 Accused: <UserLink id={about.accused} />,
                 Reports: about.reporters,
-                Since: moment(new Date(about.at!).toISOString()),
+                Since: formatDateTime(new Date(about.at!).toISOString()),
                 ...(about.removed && { State: 'Removed by moderators' }),
               }}
             />
@@ -142,7 +142,7 @@ export function Report({ id }: { id: string }) {
                     <code>{address}</code>
                   ))}
                   {files.map((file, i) => (
-                    <Carried
+                    <Attachment
                       key={file}
                       which={which}
                       file={file}
@@ -164,7 +164,7 @@ export function Report({ id }: { id: string }) {
                 ]}
               />
             </Card>
-            <Deeds which={which} about={about} place={place} again={asked.again} />
+            <CaseActions which={which} about={about} place={place} again={asked.again} />
           </>
         );
       }}
@@ -172,21 +172,21 @@ export function Report({ id }: { id: string }) {
   );
 }
 
-function Deeds({
+function CaseActions({
   which,
   about,
   place,
   again,
 }: {
-  which: Which;
+  which: CaseRef;
   about: ReportCaseItem['about'] & {};
-  place?: Place;
+  place?: ConversationInfo;
   again: () => void;
 }) {
   const back = () => {
     location.hash = '#/reports';
   };
-  const deed = (
+  const action = (
     button: string,
     says: string,
     does: (text: string) => Promise<unknown>,
@@ -196,7 +196,7 @@ function Deeds({
     <button
       class="button little"
       onClick={() => {
-        doubt.value = {
+        confirmation.value = {
           title: `${button}?`,
           says,
           field,
@@ -204,10 +204,10 @@ function Deeds({
           does: (text) =>
             void does(text).then(
               () => {
-                tell('Done.');
+                showToast('Done.');
                 then();
               },
-              (no: Error) => tell(no.message),
+              (no: Error) => showToast(no.message),
             ),
         };
       }}
@@ -215,14 +215,14 @@ function Deeds({
       {button}
     </button>
   );
-  const decide = (what: string) => (reason: string) => ask('reports/decide', { ...which, do: what, reason });
-  const suspend = (reason: string) => ask('user/suspend', { tenant: which.tenant, user: about.accused, reason });
+  const decide = (what: string) => (reason: string) => apiRequest('reports/decide', { ...which, do: what, reason });
+  const suspend = (reason: string) => apiRequest('user/suspend', { tenant: which.tenant, user: about.accused, reason });
   const tribe = place?.type === 'tribe' && place.size > 0;
   return (
     <div class="asks">
       {about.seq &&
         !about.removed &&
-        deed(
+        action(
           'Remove it',
           'It is deleted for everybody, and the report is closed.',
           decide('remove'),
@@ -230,7 +230,7 @@ function Deeds({
           'The reason, which its author reads',
         )}
       {about.accused &&
-        deed(
+        action(
           'Suspend the accused',
           'Until you reinstate them, they can only get a copy of their data or delete the account.',
           suspend,
@@ -238,28 +238,28 @@ function Deeds({
           'The reason, which they read',
         )}
       {tribe &&
-        deed('Hide the tribe', 'Only its members see it then. Its admins can show it again.', decide('hide'), again)}
+        action('Hide the tribe', 'Only its members see it then. Its admins can show it again.', decide('hide'), again)}
       {tribe &&
-        deed(
+        action(
           'Dissolve the tribe',
           'Its posts and comments are deleted at once, and its groups dissolved. Nobody can take that back.',
           decide('dissolve'),
           again,
         )}
-      {deed('Close the report', 'The copy is deleted. Nothing else changes.', decide('dismiss'), back)}
+      {action('Close the report', 'The copy is deleted. Nothing else changes.', decide('dismiss'), back)}
     </div>
   );
 }
 
-interface Piece {
+interface FileChunk {
   kind: string;
   mime: string;
   data: string;
   more: boolean;
 }
 
-/** Carried shows a file only when the operator asks for it: it may be hard to look at. A document is only saved. */
-function Carried({ which, file, label, name }: { which: Which; file: string; label: string; name?: string }) {
+/** Attachment shows a file only when the operator asks for it: it may be hard to look at. A document is only saved. */
+function Attachment({ which, file, label, name }: { which: CaseRef; file: string; label: string; name?: string }) {
   const got = useSignal<{ kind: string; url: string } | undefined>(undefined);
   const busy = useSignal(false);
   const { kind, url } = got.value ?? {};
@@ -272,7 +272,7 @@ function Carried({ which, file, label, name }: { which: Which; file: string; lab
   const fetchAll = async () => {
     const parts: Blob[] = [];
     for (;;) {
-      const piece = await ask<Piece>('reports/file', { ...which, ref: file, from: parts.length });
+      const piece = await apiRequest<FileChunk>('reports/file', { ...which, ref: file, from: parts.length });
       parts.push(new Blob([Uint8Array.from(atob(piece.data), (c) => c.charCodeAt(0))]));
       if (piece.more) continue;
       got.value = {
@@ -287,7 +287,7 @@ function Carried({ which, file, label, name }: { which: Which; file: string; lab
   const open = () => {
     busy.value = true;
     fetchAll()
-      .catch((no: Error) => tell(no.message))
+      .catch((no: Error) => showToast(no.message))
       .finally(() => {
         busy.value = false;
       });
@@ -300,13 +300,13 @@ function Carried({ which, file, label, name }: { which: Which; file: string; lab
     );
   return (
     <>
-      {kind === 'picture' ? (
+      {kind === 'image' ? (
         // biome-ignore lint/a11y/noRedundantAlt: the content of the image is unknown
         <img src={url} alt="The reported picture" />
-      ) : kind === 'film' ? (
+      ) : kind === 'video' ? (
         <video src={url} controls />
       ) : (
-        kind === 'sound' && <audio src={url} controls />
+        kind === 'audio' && <audio src={url} controls />
       )}
       <a class="button little" href={url} download={name ?? file}>
         Save

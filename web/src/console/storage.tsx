@@ -1,8 +1,8 @@
 // The store: what is in it and why, and its copies.
 
-import { tenant, useAsk } from './api.ts';
-import { bytes, instant, lasting, moment, number, report } from './metrics.ts';
-import { act, Asks, Card, Facts, Page, Table, useFilter } from './components.tsx';
+import { tenant, useQuery } from './api.ts';
+import { formatBytes, formatTimestamp, formatDuration, formatDateTime, formatNumber, report } from './metrics.ts';
+import { runAction, InputForm, Card, PropertyList, Page, Table, useFilter } from './components.tsx';
 
 export interface Tables {
   counted: number;
@@ -27,23 +27,23 @@ export function Storage() {
     <Page
       title="Storage"
       says={`Each table declares why it exists and how long it keeps a row. Sizes are of all tenants, before compression; times are those of ${tenant.value}.`}
-      asked={useAsk('storage', { tenant: tenant.value }, whileCounting)}
+      asked={useQuery('storage', { tenant: tenant.value }, whileCounting)}
     >
       {({ counted, at, tables }) => (
         <>
-          <Facts
+          <PropertyList
             all={{
-              'On disk': bytes(now.store_bytes),
-              Free: bytes(now.free_bytes),
-              'Write to disk': `${number(now.disk_ms)} ms, p99`,
-              Files: `${number(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${bytes(now.file_bytes)}`,
+              'On disk': formatBytes(now.store_bytes),
+              Free: formatBytes(now.free_bytes),
+              'Write to disk': `${formatNumber(now.disk_ms)} ms, p99`,
+              Files: `${formatNumber(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${formatBytes(now.file_bytes)}`,
               Counted:
                 counted < 1 ? (
                   <span class="chip warn">
                     {Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}
                   </span>
                 ) : (
-                  instant(at)
+                  formatTimestamp(at)
                 ),
             }}
           />
@@ -67,8 +67,8 @@ export function Storage() {
                 ['Kept at most', (t) => t.kept],
                 ['In an export', (t) => (t.exported ? 'yes' : 'no')],
                 ['After an erasure', (t) => (t.erased ? 'deleted' : 'stays, without the name')],
-                ['Rows', (t) => number(t.rows), 'num'],
-                ['Size', (t) => bytes(t.bytes), 'num'],
+                ['Rows', (t) => formatNumber(t.rows), 'num'],
+                ['Size', (t) => formatBytes(t.bytes), 'num'],
               ]}
             />
           </Card>
@@ -79,7 +79,7 @@ export function Storage() {
 }
 
 export function Backups() {
-  const asked = useAsk<{
+  const asked = useQuery<{
     dir: string;
     total: number;
     backups: { name: string; at: string; bytes: number; took_ms?: number }[];
@@ -93,15 +93,15 @@ export function Backups() {
     >
       {({ dir, total, backups }) => (
         <>
-          <Asks
+          <InputForm
             key={total}
             field="Name of the backup"
             first={name}
             button="Back up now"
-            does={(to) => act('backup', { dir: to }, 'The backup is complete.').then(asked.again)}
+            does={(to) => runAction('backup', { dir: to }, 'The backup is complete.').then(asked.again)}
           />
           <Card
-            title={total > backups.length ? `The latest ${backups.length} of ${number(total)}` : 'Folder'}
+            title={total > backups.length ? `The latest ${backups.length} of ${formatNumber(total)}` : 'Folder'}
             beside={<code class="soft">{dir}</code>}
           >
             <Table
@@ -110,9 +110,9 @@ export function Backups() {
               none={['box', 'There is no backup in this folder.']}
               columns={[
                 ['Name', (b) => b.name],
-                ['Made', (b) => moment(b.at), 'num'],
-                ['Took', (b) => (b.took_ms === undefined ? '–' : lasting(b.took_ms)), 'num'],
-                ['Size', (b) => bytes(b.bytes), 'num'],
+                ['Made', (b) => formatDateTime(b.at), 'num'],
+                ['Took', (b) => (b.took_ms === undefined ? '–' : formatDuration(b.took_ms)), 'num'],
+                ['Size', (b) => formatBytes(b.bytes), 'num'],
               ]}
             />
           </Card>

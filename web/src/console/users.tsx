@@ -1,22 +1,22 @@
 // People and their devices, and who has looked at them.
 
 import { ageOf, AgeReports, type Age } from './ages.tsx';
-import { ask, once, tenant, useAsk } from './api.ts';
-import { day, instant, moment } from './metrics.ts';
+import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
+import { formatDay, formatTimestamp, formatDateTime } from './metrics.ts';
 import {
-  act,
-  Asks,
+  runAction,
+  InputForm,
   Card,
-  doubt,
-  Facts,
+  confirmation,
+  PropertyList,
   Page,
   Table,
-  tell,
+  showToast,
   toUser,
   useFilter,
   usePages,
   UserLink,
-  type Paged,
+  type ResultPage,
 } from './components.tsx';
 
 interface Device {
@@ -38,7 +38,7 @@ interface Person {
   age?: Age;
 }
 
-export const Recorded = () => (
+export const AuditNotice = () => (
   <>
     Each look is <a href="#/inspections">recorded</a>.
   </>
@@ -56,14 +56,14 @@ const State = ({ of: p }: { of: Person }) =>
   );
 
 const find = (text: string) =>
-  ask<Person>('user', {
+  apiRequest<Person>('user', {
     tenant: tenant.value,
     ...(text.startsWith('@') ? { username: text.slice(1) } : { user: text }),
   }).then(
     (p) => {
       location.hash = toUser(p.id);
     },
-    (no: Error) => tell(no.message),
+    (no: Error) => showToast(no.message),
   );
 
 export function Users() {
@@ -73,14 +73,14 @@ export function Users() {
       title="Users"
       says={
         <>
-          In the order of the store. <Recorded />
+          In the order of the store. <AuditNotice />
         </>
       }
-      asked={useAsk<Paged<Person>>('users', { tenant: tenant.value, after }, once)}
+      asked={useQuery<ResultPage<Person>>('users', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
-          <Asks field="Whole user id or @username" button="Find" does={find} />
+          <InputForm field="Whole user id or @username" button="Find" does={find} />
           <Card>
             <Table
               of="Users"
@@ -103,8 +103,8 @@ export function Users() {
                   'long',
                 ],
                 ['State', (p) => <State of={p} />],
-                ['Created', (p) => moment(p.created), 'num'],
-                ['Last used', (p) => day(p.used), 'num'],
+                ['Created', (p) => formatDateTime(p.created), 'num'],
+                ['Last used', (p) => formatDay(p.used), 'num'],
               ]}
             />
           </Card>
@@ -116,11 +116,11 @@ export function Users() {
 }
 
 export function User({ id }: { id: string }) {
-  const asked = useAsk<Person>('user', { tenant: tenant.value, user: id }, once);
+  const asked = useQuery<Person>('user', { tenant: tenant.value, user: id }, noPolling);
   const does = (path: string, more: object, done: string) =>
-    void act(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
+    void runAction(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
   const signOut = (d?: Device) => {
-    doubt.value = {
+    confirmation.value = {
       title: d ? `Sign ${id} out on “${d.name ?? d.id}”?` : `Sign out all devices of ${id}?`,
       says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
       button: 'Sign out',
@@ -128,7 +128,7 @@ export function User({ id }: { id: string }) {
     };
   };
   const suspend = () => {
-    doubt.value = {
+    confirmation.value = {
       title: `Suspend ${id}?`,
       says: 'Until you reinstate them, they can only get a copy of their data or delete the account.',
       field: 'The reason, which they read',
@@ -148,15 +148,15 @@ export function User({ id }: { id: string }) {
       </button>
     ));
   return (
-    <Page title={asked.answer?.name ?? id} says={<Recorded />} tools={tools} asked={asked}>
+    <Page title={asked.answer?.name ?? id} says={<AuditNotice />} tools={tools} asked={asked}>
       {(p) => (
         <>
-          <Facts
+          <PropertyList
             all={{
               'User id': p.id,
               Username: p.username ? `@${p.username}` : '–',
-              Created: moment(p.created),
-              'Last used': day(p.used),
+              Created: formatDateTime(p.created),
+              'Last used': formatDay(p.used),
               State: (
                 <>
                   <State of={p} /> {p.suspended_for}
@@ -191,8 +191,8 @@ export function User({ id }: { id: string }) {
                   ),
                 ],
                 ['App', (d) => d.app ?? '–'],
-                ['Added', (d) => moment(d.added), 'num'],
-                ['Last connected, to the hour', (d) => moment(d.connected), 'num'],
+                ['Added', (d) => formatDateTime(d.added), 'num'],
+                ['Last connected, to the hour', (d) => formatDateTime(d.connected), 'num'],
                 [
                   '',
                   (d) => (
@@ -225,7 +225,7 @@ export function Inspections() {
     <Page
       title="Inspections"
       says="Which operator has looked at people, or done something to them: the latest 1,000. Nothing deletes these records."
-      asked={useAsk<{ inspections: Inspection[] }>('inspections', undefined, once)}
+      asked={useQuery<{ inspections: Inspection[] }>('inspections', undefined, noPolling)}
     >
       {({ inspections }) => (
         <>
@@ -236,7 +236,7 @@ export function Inspections() {
               rows={inspections.filter(has)}
               none={['eye', 'There are none.']}
               columns={[
-                ['When', (i) => instant(i.at)],
+                ['When', (i) => formatTimestamp(i.at)],
                 ['Operator', (i) => i.operator],
                 ['Tenant', (i) => i.tenant ?? 'all'],
                 ['What or why', (i) => i.reason, 'long'],

@@ -1,12 +1,12 @@
 // The chat with one person, which may not be there yet.
 
 import { effect } from '@preact/signals';
-import { call, type Refused } from '../api/socket.ts';
-import { go, route, toChat } from '../route.ts';
+import { call, type ApiError } from '../api/socket.ts';
+import { navigate, route, toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { dialogs } from '../store/state.ts';
-import { soon } from '../store/sync.ts';
+import { scheduleSync } from '../store/sync.ts';
 
 export const directWith = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.peer === user);
@@ -17,7 +17,7 @@ const here = () => (route.value.at === 'chat' ? route.value.conversation : undef
 /** openDirect leads to the chat with somebody, as soon as it is in the list. via is a group in which they are, too. */
 export async function openDirect(user: string, via = here()) {
   const there = directWith(user);
-  if (there) return go(toChat(there.conversation_id!));
+  if (there) return navigate(toChat(there.conversation_id!));
   await openSoon(call('Directs.Open', { user_id: user, conversation_id: via }));
 }
 
@@ -25,13 +25,13 @@ export async function openDirect(user: string, via = here()) {
 export async function openSoon(reply: Promise<{ conversation_id?: number }>) {
   try {
     const { conversation_id = 0 } = await reply;
-    soon();
+    scheduleSync();
     const stop = effect(() => {
       if (!dialogs.value.has(conversation_id)) return;
-      go(toChat(conversation_id));
+      navigate(toChat(conversation_id));
       queueMicrotask(() => stop());
     });
   } catch (e) {
-    refusal.value = (e as Refused).message;
+    lastError.value = (e as ApiError).message;
   }
 }

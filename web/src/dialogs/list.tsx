@@ -2,22 +2,22 @@
 
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { hasPosts, isMuted, type Dialog, type Place } from '../store/dialog.ts';
+import { hasPosts, isMuted, type Dialog, type Folder } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
 import { invitations } from '../groups/invitations.ts';
-import { oneStop, toList } from '../ui/keyboard.ts';
-import { ChatFace } from '../ui/avatar.tsx';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { Requests } from '../ui/requests.tsx';
+import { UserBadge } from '../ui/badge.tsx';
+import { RequestsButton } from '../ui/requests.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { gist } from '../messages/preview.ts';
-import { go, route, toChat } from '../route.ts';
-import { asking, endSearch, filtered, filters, searching, typed } from '../search/state.ts';
-import { brief, number, t } from '../i18n/index.ts';
+import { previewText } from '../messages/preview.ts';
+import { navigate, route, toChat } from '../route.ts';
+import { showsResults, endSearch, filtered, filters, searching, searchText } from '../search/state.ts';
+import { formatShortTime, formatNumber, t } from '../i18n/index.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { chatMenu } from './menu.ts';
 import { typingIn } from './typing.ts';
@@ -42,17 +42,17 @@ type Kind = keyof typeof kinds;
 
 export function Chats() {
   const kind = useSignal<Kind>('all');
-  const chosen = useSignal<Extract<Place, 'chats' | 'archive' | 'requests'>>('chats');
+  const chosen = useSignal<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats');
   const sizes = {
     chats: chats.value.length,
     archive: archived.value.length,
     requests: requests.value.length + invitations.value.length,
   };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
-  const shown = asking.value
+  const shown = showsResults.value
     ? named()
     : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
-  const toArchive = place === 'chats' && !asking.value && kind.value === 'all' && sizes.archive > 0;
+  const toArchive = place === 'chats' && !showsResults.value && kind.value === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>
       <header class="bar">
@@ -69,7 +69,7 @@ export function Chats() {
         )}
         <h1 class="grow">{t[place]}</h1>
         {place === 'chats' && (
-          <Requests
+          <RequestsButton
             n={sizes.requests}
             show={() => {
               chosen.value = 'requests';
@@ -80,9 +80,9 @@ export function Chats() {
           <Icon name="write" />
         </button>
       </header>
-      <Field first={shown[0]} />
+      <SearchField first={shown[0]} />
       {searching.value && <Lazy load={() => import('../search/filters.tsx')} what="SearchFilters" quiet />}
-      {place !== 'requests' && !asking.value && (
+      {place !== 'requests' && !showsResults.value && (
         <div class="tabs" role="group" aria-label={t.whichChats}>
           {(Object.keys(kinds) as Kind[]).map((k) => (
             <button
@@ -97,9 +97,9 @@ export function Chats() {
           ))}
         </div>
       )}
-      {shown.length || toArchive || place === 'requests' || asking.value ? (
-        <ul class="dialogs scroll" key={asking.value} {...oneStop}>
-          {place === 'requests' && !asking.value && (
+      {shown.length || toArchive || place === 'requests' || showsResults.value ? (
+        <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
+          {place === 'requests' && !showsResults.value && (
             <Lazy load={() => import('../groups/invitation-list.tsx')} what="Invitations" />
           )}
           {shown.map((d) => (
@@ -107,8 +107,8 @@ export function Chats() {
               <Row dialog={d} />
             </li>
           ))}
-          {asking.value && (
-            <Lazy load={() => import('../search/result-list.tsx')} what="Found" props={{ above: shown }} quiet />
+          {showsResults.value && (
+            <Lazy load={() => import('../search/result-list.tsx')} what="SearchResults" props={{ above: shown }} quiet />
           )}
           {toArchive && (
             <li>
@@ -122,13 +122,13 @@ export function Chats() {
               >
                 <Icon name="box" />
                 {t.archive}
-                <span class="faint small">{number(sizes.archive)}</span>
+                <span class="faint small">{formatNumber(sizes.archive)}</span>
               </button>
             </li>
           )}
         </ul>
       ) : (
-        <Nothing some={sizes.chats + sizes.archive > 0} />
+        <EmptyList some={sizes.chats + sizes.archive > 0} />
       )}
     </section>
   );
@@ -136,22 +136,22 @@ export function Chats() {
 
 /** named are the chats whose names have the words that are sought. This needs no server. */
 function named(): Dialog[] {
-  const words = wordsOf(typed.value);
+  const words = wordsOf(searchText.value);
   return filtered.value ? [] : [...chats.value, ...archived.value].filter((d) => hasAll(titleOf(d), words));
 }
 
-/** Field is where one searches. Enter opens the first chat with that name, or else leads to the results. */
-function Field({ first }: { first?: Dialog }) {
+/** SearchField is where one searches. Enter opens the first chat with that name, or else leads to the results. */
+function SearchField({ first }: { first?: Dialog }) {
   useEffect(() => {
-    if (!asking.value && document.activeElement?.id !== 'search') endSearch();
+    if (!showsResults.value && document.activeElement?.id !== 'search') endSearch();
   }, [route.value]);
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing) return;
-    const enter = e.key === 'Enter' && asking.value;
+    const enter = e.key === 'Enter' && showsResults.value;
     const opens = enter && first;
-    toList(e, enter && !opens);
-    if (opens) go(toChat(first.conversation_id!));
-    if (opens || (e.key === 'Escape' && asking.value)) e.preventDefault();
+    focusList(e, enter && !opens);
+    if (opens) navigate(toChat(first.conversation_id!));
+    if (opens || (e.key === 'Escape' && showsResults.value)) e.preventDefault();
     if (opens || e.key === 'Escape') endSearch();
   };
   const start = () => {
@@ -168,12 +168,12 @@ function Field({ first }: { first?: Dialog }) {
           maxLength={256}
           placeholder={filters.value.within ? t.searchHere : t.search}
           aria-label={t.searchChats}
-          value={typed.value}
+          value={searchText.value}
           onFocus={start}
           onClick={start}
           onInput={(e) => {
             start();
-            typed.value = e.currentTarget.value;
+            searchText.value = e.currentTarget.value;
           }}
           onKeyDown={keys}
         />
@@ -191,7 +191,7 @@ function Field({ first }: { first?: Dialog }) {
 /** begin asks with whom the person wants to talk. */
 const begin = async () => openSheet((await import('../groups/new.tsx')).NewChat);
 
-function Nothing({ some }: { some: boolean }) {
+function EmptyList({ some }: { some: boolean }) {
   return (
     <div class="nothing grow">
       <Icon name="chats" />
@@ -224,14 +224,14 @@ function Row({ dialog: d }: { dialog: Dialog }) {
         if (e.key === 'm') chatMenu(e, d);
       }}
     >
-      <ChatFace dialog={d} />
+      <ChatAvatar dialog={d} />
       <span class="two">
         <span>
           {hasPosts(d) && <Icon name="megaphone" small />}
           <b class="name cut" dir="auto">
             {titleOf(d)}
           </b>
-          {d.peer && <Mark of={person(d.peer)} />}
+          {d.peer && <UserBadge of={person(d.peer)} />}
           {quiet && (
             <>
               <Icon name="quiet" small />
@@ -241,12 +241,12 @@ function Row({ dialog: d }: { dialog: Dialog }) {
           {last && (
             <time>
               {!pending('Messages.Send', d.conversation_id!).length && <Ticks read={wasRead(d, last)} />}
-              {brief(last.at)}
+              {formatShortTime(last.at)}
             </time>
           )}
         </span>
         <span>
-          <Say dialog={d} last={last} here={here} />
+          <PreviewLine dialog={d} last={last} here={here} />
           {mentions > 0 && (
             <span class="badge" role="img" title={t.mentioned} aria-label={t.mentioned}>
               @
@@ -254,7 +254,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
           )}
           {unread > 0 ? (
             <span class={`badge${quiet ? ' quiet' : ''}`}>
-              {number(unread)}
+              {formatNumber(unread)}
               <span class="sr"> {t.unreadWord}</span>
             </span>
           ) : d.settings?.unread_mark ? (
@@ -292,8 +292,8 @@ export function Ticks({ read }: { read?: boolean }) {
   );
 }
 
-/** Say is the second line: who is typing, what was begun, or what was said last. */
-function Say({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: boolean }) {
+/** PreviewLine is the second line: who is typing, what was begun, or what was said last. */
+function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: boolean }) {
   const typing = typingIn(d.conversation_id!);
   const draft = !here && d.settings?.draft?.text; // In the open chat it is where one writes.
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
@@ -312,12 +312,12 @@ function Say({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: 
       ) : sending ? (
         <>
           {sending.refused && !sending.doubtful ? <span class="unsent">{t.unsent}</span> : `${t.you}:`}{' '}
-          {gist({ content: sending.request.content })}
+          {previewText({ content: sending.request.content })}
         </>
       ) : last ? (
         <>
           {by && <b>{by}: </b>}
-          {gist(last.body)}
+          {previewText(last.body)}
         </>
       ) : (
         <span class="faint">{t.nothingSaid}</span>

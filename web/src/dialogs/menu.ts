@@ -2,32 +2,32 @@
 
 import { openMissed } from '../catchup/entry.ts';
 import { isAssistant, isMuted, type Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { change, chats, person } from '../store/state.ts';
+import { enqueue } from '../store/outbox.ts';
+import { updateDialog, chats, person } from '../store/state.ts';
 import { openMenu } from '../ui/menu.tsx';
 import { clearable } from '../messages/limits.ts';
 import { t } from '../i18n/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
 
 /** set shows at once how a chat is to be shown from now on, and takes it back if the server refuses. */
 function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
   const show = (now?: Settings[K]) =>
-    change(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
+    updateDialog(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
   show(value);
   told.catch(() => show(d.settings?.[key]));
 }
 
-/** forEver is in the year 3000. */
-export const forEver = 32_503_680_000_000;
+/** forever is in the year 3000. */
+export const forever = 32_503_680_000_000;
 
 export const mute = (d: Dialog, until: number) =>
-  set(d, 'muted_until', until, post('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
+  set(d, 'muted_until', until, enqueue('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
 
 export function markUnread(d: Dialog, unread: boolean) {
   if (unread !== Boolean(d.settings?.unread_mark))
-    set(d, 'unread_mark', unread, post('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
+    set(d, 'unread_mark', unread, enqueue('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
 }
 
 export function chatMenu(event: Event, d: Dialog) {
@@ -41,21 +41,21 @@ export function chatMenu(event: Event, d: Dialog) {
       name: pinned ? t.unpin : t.pin,
       act() {
         const place = pinned ? 0 : pins + 1;
-        set(d, 'pinned', place, post('Dialogs.SetPinned', { conversation_id, place }));
+        set(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
     isMuted(d)
       ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
-      : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) },
+      : { icon: 'quiet', name: t.mute, act: () => mute(d, forever) },
     new_
       ? {
           icon: 'read',
           name: t.markRead,
           act() {
             const seq = d.state?.head;
-            change(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
+            updateDialog(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
             markUnread(d, false);
-            if (d.state?.unread) void post('Receipts.MarkRead', { conversation_id, seq });
+            if (d.state?.unread) void enqueue('Receipts.MarkRead', { conversation_id, seq });
           },
         }
       : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
@@ -63,18 +63,18 @@ export function chatMenu(event: Event, d: Dialog) {
     {
       icon: 'box',
       name: archived ? t.unarchive : t.toArchive,
-      act: () => set(d, 'archived', !archived, post('Dialogs.SetArchived', { conversation_id, archived: !archived })),
+      act: () => set(d, 'archived', !archived, enqueue('Dialogs.SetArchived', { conversation_id, archived: !archived })),
     },
-    mayLeave(d) && {
+    isTranslatable(d) && {
       icon: 'globe',
-      name: isAsked(d) ? t.originalOnly : t.translate,
-      act: async () => (await translating()).toggle(`${conversation_id}`),
+      name: isRequested(d) ? t.originalOnly : t.translate,
+      act: async () => (await loadTranslationView()).toggle(`${conversation_id}`),
     },
     clearable(d) && {
       icon: 'bin',
       name: t.clear,
       bad: true,
-      act: async () => (await import('../people/actions.tsx')).askClear(d),
+      act: async () => (await import('../people/actions.tsx')).confirmClear(d),
     },
     Boolean(d.peer) &&
       !person(d.peer!).gone &&
@@ -84,7 +84,7 @@ export function chatMenu(event: Event, d: Dialog) {
         bad: d.side !== 'CLOSED',
         act: async () => {
           const ways = await import('../people/actions.tsx');
-          (d.side === 'CLOSED' ? ways.unblock : ways.askBlock)(d.peer!);
+          (d.side === 'CLOSED' ? ways.unblock : ways.confirmBlock)(d.peer!);
         },
       },
   ]);

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { me } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 
 const holds = 6000;
 const typing = signal<ReadonlyMap<number, ReadonlyMap<string, number>>>(new Map());
@@ -10,7 +10,7 @@ const typing = signal<ReadonlyMap<number, ReadonlyMap<string, number>>>(new Map(
 /** typingIn returns who is writing in a conversation. */
 export const typingIn = (conversation: number) => [...(typing.value.get(conversation)?.keys() ?? [])];
 
-hear((event) => {
+onEvent((event) => {
   if (!event.conversation || !('by' in event) || !event.by || event.by === me.value) return;
   if (event.type === 'Typed' && event.body.activity !== 'IDLE') {
     const until = Date.now() + holds;

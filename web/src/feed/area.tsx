@@ -2,17 +2,17 @@
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { say as ofTribes } from '../tribes/strings.ts';
-import { say } from './strings.ts';
+import { strings as ofTribes } from '../tribes/strings.ts';
+import { strings } from './strings.ts';
 
-/** near has a `name` if the person has chosen the place. Otherwise it is where they are. */
-export const near = signal<{ district?: string; name?: string }>({});
+/** searchArea has a `name` if the person has chosen the place. Otherwise it is where they are. */
+export const searchArea = signal<{ district?: string; name?: string }>({});
 effect(() => {
   void me.value;
-  near.value = {};
+  searchArea.value = {};
 });
 
 /** chooseDistrict asks for a town or a point. */
@@ -24,28 +24,28 @@ export const chooseDistrict = (take: (district: string, name: string) => void) =
         .then(
           (district) => take(district, place.name),
           () => {
-            refusal.value = t.notLoaded;
+            lastError.value = t.notLoaded;
           },
         );
     }),
   );
 
-export function Near() {
+export function AreaFilter() {
   const locating = useSignal(false);
-  const { district, name } = near.value;
+  const { district, name } = searchArea.value;
   const mine = Boolean(district && !name);
   const toggle = async () => {
-    if (mine || locating.value) return void ([near.value, locating.value] = [{}, false]);
+    if (mine || locating.value) return void ([searchArea.value, locating.value] = [{}, false]);
     locating.value = true;
     const found = await import('../tribes/home-area.ts').then((m) => m.district()).catch(() => '');
     if (!locating.value) return; // They have turned it off, or chosen a place, meanwhile.
     locating.value = false;
-    if (found) near.value = { district: found };
-    else refusal.value = ofTribes.noFix;
+    if (found) searchArea.value = { district: found };
+    else lastError.value = ofTribes.noFix;
   };
   const choose = () =>
     chooseDistrict((chosen, town) => {
-      [near.value, locating.value] = [{ district: chosen, name: town }, false];
+      [searchArea.value, locating.value] = [{ district: chosen, name: town }, false];
     });
   return (
     <>
@@ -56,22 +56,22 @@ export function Near() {
         onClick={() => void toggle()}
       >
         <Icon name="place" small />
-        {say.nearMe}
+        {strings.nearMe}
       </button>
       <button
         class="button little near-me"
         aria-pressed={Boolean(name)}
         aria-haspopup={name ? undefined : 'dialog'}
         onClick={() => {
-          if (name) near.value = {};
+          if (name) searchArea.value = {};
           else choose();
         }}
       >
-        <span class="cut">{name ? say.nearTown(name) : say.elsewhere}</span>
+        <span class="cut">{name ? strings.nearTown(name) : strings.elsewhere}</span>
         <Icon name={name ? 'x' : 'down'} small />
       </button>
     </>
   );
 }
 
-export const NearSays = () => (near.value.district ? <p class="small faint">{say.nearSays}</p> : null);
+export const AreaHint = () => (searchArea.value.district ? <p class="small faint">{strings.nearSays}</p> : null);

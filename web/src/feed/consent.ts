@@ -5,8 +5,8 @@ import { consents } from '../legal/consents.tsx';
 /** version is that of the consents for which the words were written. */
 const version = 1;
 
-/** choice is a consent. Until the server has said whether it is given, `on` is undefined. */
-export function choice(purpose: 'listed_page' | 'recommendations') {
+/** consentSetting is a consent. Until the server has said whether it is given, `on` is undefined. */
+export function consentSetting(purpose: 'listed_page' | 'recommendations') {
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (

@@ -2,23 +2,23 @@
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { DiscoverRequest } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { isMinor } from '../people/report-age.tsx';
 import { toTribe } from '../route.ts';
 import { me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { useListed } from '../tribes/queries.ts';
-import { Edge, Nothing, sentence } from '../tribes/common.tsx';
-import { say as ofTribes } from '../tribes/strings.ts';
-import { Found, keyOf } from './result.tsx';
+import { usePagedQuery } from '../tribes/queries.ts';
+import { LoadMore, EmptyState, errorMessage } from '../tribes/common.tsx';
+import { strings as ofTribes } from '../tribes/strings.ts';
+import { DiscoveryResult, keyOf } from './result.tsx';
 import { Listing } from './listing.tsx';
-import { near, Near, NearSays } from './area.tsx';
-import { Top } from './header.tsx';
-import { say } from './strings.ts';
+import { searchArea, AreaFilter, AreaHint } from './area.tsx';
+import { FeedHeader } from './header.tsx';
+import { strings } from './strings.ts';
 
-type Kind = keyof typeof say.kinds;
+type Kind = keyof typeof strings.kinds;
 
 /** These stay while the page is open, so that the way back from a result leads to the same list. */
 const [typed, chosen] = [signal(''), signal<Kind | undefined>(undefined)];
@@ -40,13 +40,13 @@ export function Discover({ tag }: { tag?: string }) {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const minor = isMinor();
-  const kinds = (Object.keys(say.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor));
+  const kinds = (Object.keys(strings.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor));
   const kind = kinds.find((k) => k === chosen.value);
   const placed = !minor && kind !== 'CHANNEL';
-  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? near.value.district : '' };
+  const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
   return (
     <section class="talk opened" aria-label={ofTribes.streams.discover}>
-      <Top at="discover" />
+      <FeedHeader at="discover" />
       <div class="scroll">
         <div class="wall">
           <div class="stack">
@@ -64,8 +64,8 @@ export function Discover({ tag }: { tag?: string }) {
                     type="search"
                     autocomplete="off"
                     maxLength={256}
-                    placeholder={say.lookFor}
-                    aria-label={say.words}
+                    placeholder={strings.lookFor}
+                    aria-label={strings.words}
                     value={typed.value}
                     onInput={(e) => {
                       typed.value = e.currentTarget.value;
@@ -74,7 +74,7 @@ export function Discover({ tag }: { tag?: string }) {
                 </label>
               </form>
               <div class="acts">
-                <div class="tabs" role="group" aria-label={say.whatKind}>
+                <div class="tabs" role="group" aria-label={strings.whatKind}>
                   {[undefined, ...kinds].map((k) => (
                     <button
                       key={k ?? ''}
@@ -83,25 +83,25 @@ export function Discover({ tag }: { tag?: string }) {
                         chosen.value = k;
                       }}
                     >
-                      {k ? say.kinds[k] : say.all}
+                      {k ? strings.kinds[k] : strings.all}
                     </button>
                   ))}
                 </div>
                 {tag && (
-                  <a class="chip on" href={toTribe('discover')} aria-label={say.withoutTag(tag)}>
+                  <a class="chip on" href={toTribe('discover')} aria-label={strings.withoutTag(tag)}>
                     <span class="cut" dir="auto">
                       {tag}
                     </span>
                     <Icon name="x" small />
                   </a>
                 )}
-                {placed && <Near />}
+                {placed && <AreaFilter />}
               </div>
-              {placed && <NearSays />}
+              {placed && <AreaHint />}
             </div>
             {kind === 'PAGE' && <Listing />}
             {kind === 'PAGE' && !words.value && !tag && !sought.district ? (
-              <Nothing icon="people" title={say.typeAName} says={say.typeANameSays} />
+              <EmptyState icon="people" title={strings.typeAName} says={strings.typeANameSays} />
             ) : (
               <Results key={JSON.stringify(sought)} sought={sought} />
             )}
@@ -113,18 +113,18 @@ export function Discover({ tag }: { tag?: string }) {
 }
 
 function Results({ sought }: { sought: DiscoverRequest }) {
-  const refused = useSignal<Refused | undefined>(undefined);
+  const refused = useSignal<ApiError | undefined>(undefined);
   const ask = (cursor: string) =>
     call('Discovery.Find', { ...sought, cursor }).then(
       (page) => {
         refused.value = undefined;
         return page;
       },
-      (no: Refused) => {
+      (no: ApiError) => {
         throw (refused.value = no);
       },
     );
-  const { list, more } = useListed(
+  const { list, more } = usePagedQuery(
     ask,
     (page) => page.found,
     (event) => event.type === 'PersonBlocked',
@@ -133,25 +133,25 @@ function Results({ sought }: { sought: DiscoverRequest }) {
   return (
     <>
       {list?.items.map((f) => (
-        <Found key={keyOf(f)} what={f} />
+        <DiscoveryResult key={keyOf(f)} what={f} />
       ))}
       <div class="discovered" role="status">
         {refused.value?.code === 'exhausted' && (
           <p class="notice">
             <Icon name="clock" small />
-            {say.tooOften}
+            {strings.tooOften}
           </p>
         )}
-        {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+        {list === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
         {(list === null || (list && !list.items.length && !list.page.cursor)) && (
-          <Nothing
+          <EmptyState
             icon="search"
             title={t.nothingFound}
-            says={list ? say.noneSays : sentence(refused.value?.message ?? '')}
+            says={list ? strings.noneSays : errorMessage(refused.value?.message ?? '')}
           />
         )}
       </div>
-      <Edge page={list?.page} more={more} />
+      <LoadMore page={list?.page} more={more} />
     </>
   );
 }

@@ -2,24 +2,24 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { PostItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { seen } from '../messages/read-marker.ts';
+import { markSeen } from '../messages/read-marker.ts';
 import { toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { dialog, dialogs, tribes } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { shifts, useNewPosts, useListed } from '../tribes/queries.ts';
-import { discovers } from '../tribes/discovery.ts';
+import { affectsVisibility, useNewPosts, usePagedQuery } from '../tribes/queries.ts';
+import { discoveryEnabled } from '../tribes/discovery.ts';
 import { keyOf } from '../tribes/state.ts';
-import { Edge, Nothing, TribeFace, type Rights } from '../tribes/common.tsx';
-import { Kept } from '../tribes/post.tsx';
+import { LoadMore, EmptyState, TribeAvatar, type Rights } from '../tribes/common.tsx';
+import { PostLoader } from '../tribes/post.tsx';
 import { cardOf, Unread, Welcome } from '../tribes/tribes.tsx';
 import { Layers } from '../tribes/wall.tsx';
-import { say as ofTribes } from '../tribes/strings.ts';
-import { Top } from './header.tsx';
-import { say } from './strings.ts';
+import { strings as ofTribes } from '../tribes/strings.ts';
+import { FeedHeader } from './header.tsx';
+import { strings } from './strings.ts';
 
 const feeds = (d?: Dialog) =>
   (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
@@ -28,7 +28,7 @@ const feeds = (d?: Dialog) =>
 export function Feed({ conversation = 0, seq, first }: { conversation?: number; seq?: number; first?: boolean }) {
   const rights = useRef(new Map<number, Rights>()).current;
   const listed = useRef(dialogs.value); // As they were when the first page was asked for.
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     async (cursor) => {
       const before = dialogs.value;
       const page = await call('Feed.List', { cursor });
@@ -37,7 +37,7 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
       return page;
     },
     (page) => page.posts,
-    (event) => shifts(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1),
+    (event) => affectsVisibility(event, feeds(dialog(event.conversation ?? 0)) ? event.conversation : -1),
     keyOf,
   );
   const places = [...dialogs.value.values()]
@@ -65,15 +65,15 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
   // The latest post of a place clears its badge, as a look at the place does. Events after it may be posts that are not for the person.
   const looked = ({ conversation_id: id = 0, seq: n = 0 }: PostItem) => {
     if (posts.find((p) => p.conversation_id === id)?.seq === n)
-      seen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
+      markSeen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
   };
   const ended = list && !list.page.cursor;
   return (
     <section class={first && !tribes.value.length ? 'talk' : 'talk opened'} aria-label={ofTribes.streams.feed}>
       <Layers conversation={conversation} seq={seq} rights={rights.get(conversation)}>
-        <Top at="feed" />
+        <FeedHeader at="feed" />
         <div class="scroll" ref={scroll}>
-          <Faces />
+          <TribeShortcuts />
           <div class="wall">
             <div class="stack">
               {fresh.value.some((key) => !posts.some((p) => keyOf(p) === key)) && (
@@ -87,11 +87,11 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
               {list?.page.partial && (
                 <p class="notice">
                   <Icon name="warn" small />
-                  {say.partial}
+                  {strings.partial}
                 </p>
               )}
               {posts.map((p) => (
-                <Kept
+                <PostLoader
                   key={keyOf(p)}
                   conversation={p.conversation_id!}
                   seq={p.seq!}
@@ -102,24 +102,24 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
                   closed={!seq && last.current.conversation_id === p.conversation_id ? last.current.seq : undefined}
                 />
               ))}
-              {list === undefined && !open.value && (
-                <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />
+              {list === undefined && !connected.value && (
+                <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />
               )}
               {ended &&
                 (posts.length ? (
-                  <p class="small faint the-end">{say.theEnd}</p>
+                  <p class="small faint the-end">{strings.theEnd}</p>
                 ) : !tribes.value.length ? (
                   <Welcome />
                 ) : (
-                  <Nothing icon="write" title={say.quiet} says={say.quietSays}>
-                    {discovers.value && (
+                  <EmptyState icon="write" title={strings.quiet} says={strings.quietSays}>
+                    {discoveryEnabled.value && (
                       <a class="button" href={toTribe('discover')}>
                         {ofTribes.findTribes}
                       </a>
                     )}
-                  </Nothing>
+                  </EmptyState>
                 ))}
-              <Edge page={list?.page} more={more} />
+              <LoadMore page={list?.page} more={more} />
             </div>
           </div>
         </div>
@@ -142,13 +142,13 @@ function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   return keys;
 }
 
-/** Faces lead to the person's tribes on a phone. */
-const Faces = () =>
+/** TribeShortcuts lead to the person's tribes on a phone. */
+const TribeShortcuts = () =>
   tribes.value.length ? (
     <nav class="faces-row" aria-label={ofTribes.yourTribes}>
       {tribes.value.map((d) => (
         <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
-          <TribeFace tribe={cardOf(d)} size={52} />
+          <TribeAvatar tribe={cardOf(d)} size={52} />
           <span class="cut" dir="auto">
             {d.info?.name}
           </span>

@@ -5,11 +5,11 @@ import { toTribe } from '../route.ts';
 import { t } from '../i18n/all.ts';
 import { unreadNotices } from '../tribes/activity.ts';
 import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
-import { say as ofTribes } from '../tribes/strings.ts';
+import { strings as ofTribes } from '../tribes/strings.ts';
 import './feed.css';
 
-/** Top names a screen. On a phone, where nothing stands beside it, it leads to the other two and to the person's tribes. */
-export const Top = ({ at }: { at: Stream }) => (
+/** FeedHeader names a screen. On a phone, where nothing stands beside it, it leads to the other two and to the person's tribes. */
+export const FeedHeader = ({ at }: { at: Stream }) => (
   <header class="bar streams">
     <h1 class="who grow">
       <span class="cut">{ofTribes.streams[at]}</span>

@@ -2,34 +2,34 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { SetListedPageRequest } from '../api/types.gen.ts';
-import { Name, Rows, Switch } from '../ui/rows.tsx';
-import { tagsIn } from '../nearby/tags.ts';
-import { refusal } from '../store/outbox.ts';
+import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
+import { parseTags } from '../nearby/tags.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { sentence } from '../tribes/common.tsx';
-import { choice } from './consent.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { errorMessage } from '../tribes/common.tsx';
+import { consentSetting } from './consent.ts';
 import { chooseDistrict } from './area.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** What the server takes: ten tags of 30 characters. */
 const longestTags = 320;
 
 export function Listing() {
-  const listed = choice('listed_page');
+  const listed = consentSetting('listed_page');
   return (
     <Rows>
-      <Switch name={say.listMe} hint={say.listMeSays} {...listed} />
-      {listed.on && <Marks />}
+      <Switch name={strings.listMe} hint={strings.listMeSays} {...listed} />
+      {listed.on && <ListingFields />}
     </Rows>
   );
 }
 
-/** Marks saves each change at once. It reads first, because another device, or the change before, may have set the other half. */
-function Marks() {
-  const [{ value: own }, again] = useAsked(
+/** ListingFields saves each change at once. It reads first, because another device, or the change before, may have set the other half. */
+function ListingFields() {
+  const [{ value: own }, again] = useQuery(
     () => call('Discovery.GetPage', {}),
     (event) => event.type === 'ConsentWithdrawn',
   );
@@ -41,12 +41,12 @@ function Marks() {
         await call('Discovery.SetPage', { ...(await call('Discovery.GetPage', {})), ...change });
         await again();
       })
-      .catch((no: Refused) => {
-        refusal.value = no.passing ? t.offline : sentence(no.message);
+      .catch((no: ApiError) => {
+        lastError.value = no.passing ? t.offline : errorMessage(no.message);
       });
   };
-  const [{ value: middle }, place] = useAsked(
-    async () => own?.district && (await import('../tribes/home-area.ts')).middleOf(own.district),
+  const [{ value: middle }, place] = useQuery(
+    async () => own?.district && (await import('../tribes/home-area.ts')).formatCenter(own.district),
     () => false,
   );
   useEffect(() => {
@@ -57,7 +57,7 @@ function Marks() {
     <>
       <li class="own-tags">
         <label>
-          <Name name={say.ownTags} hint={say.ownTagsSays} />
+          <RowLabel name={strings.ownTags} hint={strings.ownTagsSays} />
           <span class="field">
             <input
               dir="auto"
@@ -67,19 +67,19 @@ function Marks() {
               onInput={(e) => {
                 typed.value = e.currentTarget.value;
               }}
-              onChange={(e) => save({ tags: tagsIn(e.currentTarget.value) })}
+              onChange={(e) => save({ tags: parseTags(e.currentTarget.value) })}
             />
           </span>
         </label>
       </li>
       <li>
-        <Name name={say.ownDistrict} hint={own.district ? say.ownDistrictIs(middle || '…') : say.ownDistrictSays} />
+        <RowLabel name={strings.ownDistrict} hint={own.district ? strings.ownDistrictIs(middle || '…') : strings.ownDistrictSays} />
         <button
           class="button little"
           aria-haspopup={own.district ? undefined : 'dialog'}
           onClick={() => (own.district ? save({ district: '' }) : chooseDistrict((district) => save({ district })))}
         >
-          {own.district ? say.removeDistrict : say.chooseDistrict}
+          {own.district ? strings.removeDistrict : strings.chooseDistrict}
         </button>
       </li>
     </>

@@ -1,46 +1,46 @@
 // Recommendations, for whoever has chosen them. Each says why it is here. They are never among the posts of the feed.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { Recommendation as Item } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { isMinor } from '../people/report-age.tsx';
 import { toTribe } from '../route.ts';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { Nothing, sentence } from '../tribes/common.tsx';
-import { say as ofTribes } from '../tribes/strings.ts';
-import { choice } from './consent.ts';
-import { Found, keyOf } from './result.tsx';
-import { near, Near, NearSays } from './area.tsx';
-import { Top } from './header.tsx';
-import { say } from './strings.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { EmptyState, errorMessage } from '../tribes/common.tsx';
+import { strings as ofTribes } from '../tribes/strings.ts';
+import { consentSetting } from './consent.ts';
+import { DiscoveryResult, keyOf } from './result.tsx';
+import { searchArea, AreaFilter, AreaHint } from './area.tsx';
+import { FeedHeader } from './header.tsx';
+import { strings } from './strings.ts';
 
 export function Recommended() {
-  const { on, set } = choice('recommendations');
+  const { on, set } = consentSetting('recommendations');
   return (
     <section class="talk opened" aria-label={ofTribes.streams.recommended}>
-      <Top at="recommended" />
+      <FeedHeader at="recommended" />
       <div class="scroll">
         <div class="wall">
           <div class="stack">
             {isMinor() ? (
-              <Nothing icon="shield" title={say.forAdults} />
+              <EmptyState icon="shield" title={strings.forAdults} />
             ) : on ? (
               <>
                 <div class="seeking">
                   <div class="acts">
-                    <Near />
+                    <AreaFilter />
                     <span class="grow" />
                     <button class="button little plain" onClick={() => set(false)}>
-                      {say.turnOff}
+                      {strings.turnOff}
                     </button>
                   </div>
-                  <NearSays />
+                  <AreaHint />
                 </div>
-                <List key={near.value.district} />
+                <List key={searchArea.value.district} />
               </>
             ) : (
               on === false && (
@@ -48,14 +48,14 @@ export function Recommended() {
                   <i>
                     <Icon name="star" />
                   </i>
-                  <h2>{say.choose}</h2>
-                  {say.chooseSays.map((text) => (
+                  <h2>{strings.choose}</h2>
+                  {strings.chooseSays.map((text) => (
                     <p key={text} class="soft">
                       {text}
                     </p>
                   ))}
                   <button class="button main" onClick={() => set(true)}>
-                    {say.turnOn}
+                    {strings.turnOn}
                   </button>
                 </div>
               )
@@ -69,8 +69,8 @@ export function Recommended() {
 
 function List() {
   // The consent may still be on its way when this is first asked.
-  const [{ value: all }] = useAsked(
-    async () => (await call('Discovery.Recommend', { district: near.value.district })).recommended ?? [],
+  const [{ value: all }] = useQuery(
+    async () => (await call('Discovery.Recommend', { district: searchArea.value.district })).recommended ?? [],
     (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type),
   );
   const gone = useSignal<readonly string[]>([]);
@@ -79,36 +79,36 @@ function List() {
       () => {
         gone.value = [...gone.value, keyOf(what)];
       },
-      (no: Refused) => {
-        refusal.value = no.passing ? t.offline : sentence(no.message);
+      (no: ApiError) => {
+        lastError.value = no.passing ? t.offline : errorMessage(no.message);
       },
     );
   const shown = all?.filter(
     ({ what = {} }) =>
       !gone.value.includes(keyOf(what)) && !gone.value.includes(keyOf({ conversation_id: what.conversation_id })),
   );
-  if (!shown) return open.value ? null : <Nothing icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
+  if (!shown) return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
   if (!shown.length)
     return (
-      <Nothing icon="star" title={say.nothing} says={say.nothingSays}>
+      <EmptyState icon="star" title={strings.nothing} says={strings.nothingSays}>
         <a class="button" href={toTribe('discover')}>
           {ofTribes.findTribes}
         </a>
-      </Nothing>
+      </EmptyState>
     );
   return (
     <>
-      <Lazy load={() => import('../catchup/ask-assistant.tsx')} what="Advise" quiet />
+      <Lazy load={() => import('../catchup/ask-assistant.tsx')} what="AskForAdvice" quiet />
       {shown.map((r) => (
         <div key={keyOf(r.what!)} class="reasoned" role="group" aria-label={reasonOf(r)}>
           <p class="small">
             <Icon name={r.tag ? 'star' : 'place'} small />
             <span class="grow">{reasonOf(r)}</span>
             <button class="further" onClick={() => dismiss(r)}>
-              {say.notInterested}
+              {strings.notInterested}
             </button>
           </p>
-          <Found what={r.what!} />
+          <DiscoveryResult what={r.what!} />
         </div>
       ))}
     </>
@@ -117,11 +117,11 @@ function List() {
 
 const reasonOf = ({ reason, tag = '', like = '' }: Item) =>
   reason === 'SHARED_TAG'
-    ? say.sharedTag(tag, like)
+    ? strings.sharedTag(tag, like)
     : reason === 'INTEREST'
-      ? say.interest(tag)
+      ? strings.interest(tag)
       : reason === 'NEAR_TRIBE'
-        ? say.nearTribe(like)
-        : near.value.name
-          ? say.nearTown(near.value.name)
-          : say.nearYou;
+        ? strings.nearTribe(like)
+        : searchArea.value.name
+          ? strings.nearTown(searchArea.value.name)
+          : strings.nearYou;

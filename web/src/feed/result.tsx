@@ -2,20 +2,20 @@
 
 import type { DiscoveryItem } from '../api/types.gen.ts';
 import { MeetupRow } from '../meetups/row.tsx';
-import { Face } from '../ui/avatar.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Mark } from '../ui/badge.tsx';
+import { UserBadge } from '../ui/badge.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { nameOf } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { TribeFace } from '../tribes/common.tsx';
-import { Kept } from '../tribes/post.tsx';
-import { say as ofTribes } from '../tribes/strings.ts';
-import { say } from './strings.ts';
+import { TribeAvatar } from '../tribes/common.tsx';
+import { PostLoader } from '../tribes/post.tsx';
+import { strings as ofTribes } from '../tribes/strings.ts';
+import { strings } from './strings.ts';
 
 export const keyOf = (f: DiscoveryItem) => f.person?.user_id ?? `${f.conversation_id} ${f.seq ?? 0}`;
 
-export function Found({ what: f }: { what: DiscoveryItem }) {
+export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
   const { conversation_id: id = 0, person: p, members = 0 } = f;
   if (f.meetup)
     return (
@@ -23,20 +23,20 @@ export function Found({ what: f }: { what: DiscoveryItem }) {
         <MeetupRow item={f.meetup} away />
       </div>
     );
-  if (f.post) return <Kept conversation={id} seq={f.post.seq!} listed={f.post} away />;
+  if (f.post) return <PostLoader conversation={id} seq={f.post.seq!} listed={f.post} away />;
   const name = p ? nameOf({ ...p, user_id: p.user_id! }) : f.name!;
   const [to, face, facts] = p
     ? [
         toTribe('of', p.user_id!),
-        <Face id={p.user_id!} name={name} picture={p.avatar} size={52} />,
-        [p.username ? `@${p.username}` : say.kind.PAGE, p.followers && t.followers(p.followers)],
+        <Avatar id={p.user_id!} name={name} image={p.avatar} size={52} />,
+        [p.username ? `@${p.username}` : strings.kind.PAGE, p.followers && t.followers(p.followers)],
       ]
     : f.kind === 'CHANNEL'
-      ? [toChat(id), <Face id={id} name={name} shape="group" size={52} />, [say.kind.CHANNEL, t.subscribers(members)]]
+      ? [toChat(id), <Avatar id={id} name={name} shape="group" size={52} />, [strings.kind.CHANNEL, t.subscribers(members)]]
       : [
           toTribe(id),
-          <TribeFace tribe={f} size={52} />,
-          [say.kind.TRIBE, t.members(members), ofTribes.joinedBy[f.join_rule ?? 'INVITED']],
+          <TribeAvatar tribe={f} size={52} />,
+          [strings.kind.TRIBE, t.members(members), ofTribes.joinedBy[f.join_rule ?? 'INVITED']],
         ];
   const about = p?.bio ?? f.description;
   return (
@@ -47,11 +47,11 @@ export function Found({ what: f }: { what: DiscoveryItem }) {
           <a class="cut" dir="auto" href={to}>
             {name}
           </a>
-          {p && <Mark of={p} />}
+          {p && <UserBadge of={p} />}
           {f.joined && (
             <span class="chip on">
               <Icon name="check" small />
-              {say.joined}
+              {strings.joined}
             </span>
           )}
         </h2>

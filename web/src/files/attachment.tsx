@@ -2,17 +2,17 @@
 
 import { uploading } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout } from './content.ts';
-import { Document, Once } from './document.tsx';
-import type { Carrier } from './frame.tsx';
-import { howFar, Ring } from './common.tsx';
+import { Document, ViewOnceImage } from './document.tsx';
+import type { AttachmentProps } from './frame.tsx';
+import { uploadProgress, ProgressRing } from './common.tsx';
 import { Tile } from './tile.tsx';
 import { Voice } from './voice.tsx';
 
-export function Inside(carrier: Carrier) {
+export function Attachment(carrier: AttachmentProps) {
   const { content, conversation, message, sending } = carrier;
   const items = itemsOf(content);
   if (!items.length)
-    return content.voice ? <Voice {...carrier} /> : content.image ? <Once {...carrier} /> : <Document {...carrier} />;
+    return content.voice ? <Voice {...carrier} /> : content.image ? <ViewOnceImage {...carrier} /> : <Document {...carrier} />;
   return (
     <>
       {layout(items, Boolean(captionOf(content))).rows.map((row, i, all) => (
@@ -32,8 +32,8 @@ export function Inside(carrier: Carrier) {
       ))}
       {sending && uploading(sending) && !sending.refused && (
         <div class="going">
-          <span class="pill num">{howFar(sending).says}</span>
-          <Ring sending={sending} />
+          <span class="pill num">{uploadProgress(sending).says}</span>
+          <ProgressRing sending={sending} />
         </div>
       )}
     </>

@@ -1,10 +1,10 @@
-// A photo that somebody has uploaded as their picture. Until it is there, and if it cannot be
+// A photo that somebody has uploaded as their image. Until it is there, and if it cannot be
 // fetched, their initials are seen. That of a stranger is not loaded before the person accepts them, nor that
 // of somebody who is blocked.
 
 import { computed } from '@preact/signals';
-import { inCommon } from '../groups/acquaintances.ts';
-import { awaitsYes } from '../people/requesters.ts';
+import { commonGroups } from '../groups/acquaintances.ts';
+import { isUnacceptedRequester } from '../people/requesters.ts';
 import { route } from '../route.ts';
 import { dialogs, person } from '../store/state.ts';
 import { useFile } from './fetch.ts';
@@ -20,18 +20,18 @@ function unaccepted(user: string, file: string): boolean {
   const { blocked, friend, contact_name } = person(user);
   if (blocked) return true;
   if (sides.value.has(user)) return sides.value.get(user) === 'ASKED' || sides.value.get(user) === 'CLOSED';
-  return awaitsYes(user) && !shown.has(file) && !friend && !contact_name;
+  return isUnacceptedRequester(user) && !shown.has(file) && !friend && !contact_name;
 }
 
-export function FacePhoto({ user, file }: { user: string; file: string }) {
-  const at = route.peek(); // Who shares a group with them may see a picture that strangers do not.
+export function AvatarPhoto({ user, file }: { user: string; file: string }) {
+  const at = route.peek(); // Who shares a group with them may see an image that strangers do not.
   const { url } = useFile(
     unaccepted(user, file)
       ? undefined
       : {
           ref: file,
           user_id: user,
-          conversation_id: inCommon(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined),
+          conversation_id: commonGroups(user)[0]?.conversation_id ?? (at.at === 'chat' ? at.conversation : undefined),
         },
     'small',
   );

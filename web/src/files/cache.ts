@@ -2,7 +2,7 @@
 
 import type { FilePlace } from '../api/types.gen.ts';
 
-/** The sizes of a picture, from the smallest; '' is the file itself. */
+/** The sizes of an image, from the smallest; '' is the file itself. */
 export const sizes = ['small', 'medium', ''] as const;
 export type Size = (typeof sizes)[number];
 
@@ -14,8 +14,8 @@ export interface Entry {
   users: number;
 }
 
-/** Enough for some hundred pictures of a chat, and little beside the 80 MB that the page may take. */
-export const most = { bytes: 48e6, entries: 600 };
+/** Enough for some hundred images of a chat, and little beside the 80 MB that the page may take. */
+export const maxBytes = { bytes: 48e6, entries: 600 };
 
 const entries = new Map<string, Entry>(); // The one that was used last is last.
 const keyOf = (p: FilePlace, size: Size) =>
@@ -33,13 +33,13 @@ export function find(place: FilePlace, size: Size): Entry | undefined {
   }
 }
 
-export function keep(place: FilePlace, size: Size, blob: Blob): Entry {
+export function cacheFile(place: FilePlace, size: Size, blob: Blob): Entry {
   const key = keyOf(place, size);
   const entry = entries.get(key) ?? { url: URL.createObjectURL(blob), place, bytes: blob.size, users: 0 };
   entries.set(key, entry);
   let bytes = [...entries.values()].reduce((sum, e) => sum + e.bytes, 0);
   for (const [oldest, old] of entries) {
-    if (bytes <= most.bytes && entries.size <= most.entries) break;
+    if (bytes <= maxBytes.bytes && entries.size <= maxBytes.entries) break;
     if (old.users || old === entry) continue;
     bytes -= old.bytes;
     drop(oldest, old);
@@ -47,7 +47,7 @@ export function keep(place: FilePlace, size: Size, blob: Blob): Entry {
   return entry;
 }
 
-export function forget(gone: (place: FilePlace) => boolean) {
+export function evict(gone: (place: FilePlace) => boolean) {
   for (const [key, entry] of entries) if (gone(entry.place)) drop(key, entry);
 }
 

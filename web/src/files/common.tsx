@@ -4,28 +4,28 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { thumbHashToDataURL } from 'thumbhash';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import type { Sending } from '../store/outbox.ts';
-import { bytes } from '../i18n/index.ts';
-import type { Trouble } from './fetch.ts';
+import type { OutboxItem } from '../store/outbox.ts';
+import { formatBytes } from '../i18n/index.ts';
+import type { FileError } from './fetch.ts';
 import './files.css';
 import { blobsOf, cancel, progress } from './send.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-/** length says how long something plays: 0:07, 1:02:03. */
-export function length(ms = 0): string {
+/** formatPlayTime says how long something plays: 0:07, 1:02:03. */
+export function formatPlayTime(ms = 0): string {
   const s = Math.round(ms / 1000);
   const two = (n: number) => String(Math.floor(n) % 60).padStart(2, '0');
   return s < 3600 ? `${Math.floor(s / 60)}:${two(s)}` : `${Math.floor(s / 3600)}:${two(s / 60)}:${two(s)}`;
 }
 
-/** decoded returns the bytes of a field, which the server writes in base64. */
-export const decoded = (field = '') => Uint8Array.from(atob(field), (c) => c.charCodeAt(0));
+/** decodeBase64 returns the bytes of a field, which the server writes in base64. */
+export const decodeBase64 = (field = '') => Uint8Array.from(atob(field), (c) => c.charCodeAt(0));
 
-/** useBlur returns the address of what is shown until a picture is there. */
-export const useBlur = (hash?: string) => useMemo(() => (hash ? thumbHashToDataURL(decoded(hash)) : undefined), [hash]);
+/** useBlur returns the address of what is shown until an image is there. */
+export const useBlur = (hash?: string) => useMemo(() => (hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined), [hash]);
 
-/** useAddress returns an address for bytes that are here. */
-export function useAddress(blob?: Blob): string | undefined {
+/** useObjectUrl returns an address for bytes that are here. */
+export function useObjectUrl(blob?: Blob): string | undefined {
   const url = useMemo(() => blob && URL.createObjectURL(blob), [blob]);
   useEffect(
     () => () => {
@@ -36,8 +36,8 @@ export function useAddress(blob?: Blob): string | undefined {
   return url;
 }
 
-/** useUnsent returns an address for a file that is in the outbox. */
-export function useUnsent(sending: Sending | undefined, ref?: string): string | undefined {
+/** useOutboxUrl returns an address for a file that is in the outbox. */
+export function useOutboxUrl(sending: OutboxItem | undefined, ref?: string): string | undefined {
   const blobs = useSignal<Blob[] | undefined>(undefined);
   useEffect(() => {
     if (sending)
@@ -45,32 +45,32 @@ export function useUnsent(sending: Sending | undefined, ref?: string): string | 
         blobs.value = all;
       });
   }, [sending?.id]);
-  return useAddress(blobs.value?.[sending?.parts?.findIndex((p) => p.as === ref) ?? -1]);
+  return useObjectUrl(blobs.value?.[sending?.parts?.findIndex((p) => p.as === ref) ?? -1]);
 }
 
-/** howFar says how far an upload has come: as a part of one, and in words. */
-export function howFar({ id, parts = [] }: Sending) {
+/** uploadProgress says how far an upload has come: as a part of one, and in words. */
+export function uploadProgress({ id, parts = [] }: OutboxItem) {
   const sum = (some: typeof parts) => some.reduce((n, p) => n + p.bytes, 0);
   const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = progress.value[id] ?? { waits: true };
-  return { part: sent / sum(parts), says: waits ? say.waits : say.partOf(bytes(sent), bytes(sum(parts))) };
+  return { part: sent / sum(parts), says: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))) };
 }
 
-/** Ring shows how far an upload has come, around the button that cancels it. */
-export function Ring({ sending }: { sending: Sending }) {
-  const percent = Math.round(howFar(sending).part * 100);
+/** ProgressRing shows how far an upload has come, around the button that cancels it. */
+export function ProgressRing({ sending }: { sending: OutboxItem }) {
+  const percent = Math.round(uploadProgress(sending).part * 100);
   return (
     <span class="ring">
-      <svg viewBox="0 0 40 40" role="progressbar" aria-label={say.uploading} aria-valuenow={percent}>
+      <svg viewBox="0 0 40 40" role="progressbar" aria-label={strings.uploading} aria-valuenow={percent}>
         <circle cx="20" cy="20" r="16.5" pathLength="100" stroke-dasharray={`${Math.max(2, percent)} 100`} />
       </svg>
-      <button tabIndex={-1} aria-label={say.cancelUpload} onClick={() => void cancel(sending.id)}>
+      <button tabIndex={-1} aria-label={strings.cancelUpload} onClick={() => void cancel(sending.id)}>
         <Icon name="x" small />
       </button>
     </span>
   );
 }
 
-export const troubleIcons: Record<Trouble, IconName> = {
+export const errorIcons: Record<FileError, IconName> = {
   checking: 'clock',
   deleted: 'bin',
   refused: 'lock',
@@ -79,17 +79,17 @@ export const troubleIcons: Record<Trouble, IconName> = {
   foreign: 'warn',
 };
 
-export const Troubled = ({ trouble }: { trouble: Trouble }) => (
+export const FileErrorLabel = ({ trouble }: { trouble: FileError }) => (
   <span class="trouble">
-    <Icon name={troubleIcons[trouble]} />
-    <span>{say.troubles[trouble]}</span>
+    <Icon name={errorIcons[trouble]} />
+    <span>{strings.troubles[trouble]}</span>
   </span>
 );
 
 let playing: HTMLMediaElement | undefined;
 
-/** alone pauses whatever else plays. */
-export function alone(media?: HTMLMediaElement) {
+/** pauseOthers pauses whatever else plays. */
+export function pauseOthers(media?: HTMLMediaElement) {
   if (playing !== media) playing?.pause();
   playing = media;
 }

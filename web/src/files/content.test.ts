@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { find, forget, keep, most } from './cache.ts';
+import { find, evict, cacheFile, maxBytes } from './cache.ts';
 import { layout, takesCaption, withCaption } from './content.ts';
-import { inAlbums } from './inspect.ts';
+import { splitIntoAlbums } from './inspect.ts';
 import { resampled } from './waveform.ts';
 
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
@@ -28,14 +28,14 @@ test('whatever sizes a sender claims, each item has one cell and the message fit
 });
 
 test('albums have two to ten items, in their order', () => {
-  expect([0, 1, 10, 11, 21].map((n) => inAlbums(upTo(n)).map((a) => a.length))).toEqual([
+  expect([0, 1, 10, 11, 21].map((n) => splitIntoAlbums(upTo(n)).map((a) => a.length))).toEqual([
     [],
     [1],
     [10],
     [6, 5],
     [7, 7, 7],
   ]);
-  expect(inAlbums(upTo(23)).flat()).toEqual(upTo(23));
+  expect(splitIntoAlbums(upTo(23)).flat()).toEqual(upTo(23));
 });
 
 test('a new caption keeps the files, and neither voice nor a picture that opens once gets one', () => {
@@ -54,20 +54,20 @@ test('a waveform has its number of bars, also of nothing', () => {
 const at = (seq: number) => ({ ref: 'kith-a', conversation_id: 1, seq });
 
 test('the cache drops what was not used for the longest time, but nothing that is on the screen', () => {
-  const third = new Blob([new Uint8Array(most.bytes / 3)]);
-  keep(at(1), 'small', third).users++;
-  for (const seq of [2, 3]) keep(at(seq), 'small', third);
+  const third = new Blob([new Uint8Array(maxBytes.bytes / 3)]);
+  cacheFile(at(1), 'small', third).users++;
+  for (const seq of [2, 3]) cacheFile(at(seq), 'small', third);
   find(at(2), 'small');
-  keep(at(4), 'small', third);
+  cacheFile(at(4), 'small', third);
   expect([1, 2, 3, 4].filter((seq) => find(at(seq), 'small'))).toEqual([1, 2, 4]);
   expect(find(at(4), 'medium')).toBeUndefined();
-  forget(() => true);
+  evict(() => true);
 });
 
 test('what the person has uploaded is forgotten with the message that shows it', async () => {
-  const { url } = keep({ ref: 'kith-a' }, '', new Blob(['x']));
+  const { url } = cacheFile({ ref: 'kith-a' }, '', new Blob(['x']));
   expect(find(at(7), 'medium')?.url).toBe(url);
-  forget((place) => place.seq === 7);
+  evict((place) => place.seq === 7);
   expect(find(at(7), 'small')).toBeUndefined();
   await expect(fetch(url)).rejects.toThrow();
 });

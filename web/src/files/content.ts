@@ -2,7 +2,7 @@
 
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 
-/** itemsOf returns the pictures and films that everybody in the conversation sees. */
+/** itemsOf returns the images and videos that everybody in the conversation sees. */
 export const itemsOf = (c: Content = {}): AlbumItem[] =>
   (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
 
@@ -23,7 +23,7 @@ export function withCaption(c: Content, caption: string): Content {
   return kind ? { [kind]: { ...c[kind], caption } } : c;
 }
 
-/** Pictures take at most this room, in px. The least width leaves room for the time, or for a caption. */
+/** Images take at most this room, in px. The least width leaves room for the time, or for a caption. */
 const room = { width: 420, height: 380, least: 140, withWords: 260 };
 
 /** rowsOf says how many items stand in each row, by their number. */
@@ -38,7 +38,7 @@ export interface Layout {
   rows: { ratio: number; cells: { index: number; ratio: number }[] }[];
 }
 
-/** layout crops what is very long or very high. Senders choose the sizes of films, so nothing about them is trusted. */
+/** layout crops what is very long or very high. Senders choose the sizes of videos, so nothing about them is trusted. */
 export function layout(items: AlbumItem[], words: boolean): Layout {
   const sizes = items.map((item) => item.image ?? item.video ?? {});
   const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];

@@ -1,13 +1,13 @@
-// The person chooses the part of a photo that becomes their picture. Only that part leaves the device.
+// The person chooses the part of a photo that becomes their image. Only that part leaves the device.
 
 import { useSignal } from '@preact/signals';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
-import { drawn } from './inspect.ts';
-import { useAddress } from './common.tsx';
-import { postWith } from './send.ts';
-import { say } from './strings.ts';
+import { toJpeg } from './inspect.ts';
+import { useObjectUrl } from './common.tsx';
+import { enqueueWithFiles } from './send.ts';
+import { strings } from './strings.ts';
 
 /** The side of what is uploaded, in px. */
 const side = 640;
@@ -19,13 +19,13 @@ export async function cropAvatar(file: File) {
     openSheet(() => <Crop file={file} image={image} />);
   } catch {
     closeSheet();
-    refusal.value = say.noPicture;
+    lastError.value = strings.noImage;
   }
   URL.revokeObjectURL(image.src);
 }
 
 function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
-  const src = useAddress(file);
+  const src = useObjectUrl(file);
   const now = useSignal({ zoom: 1, x: 0, y: 0 }); // All lengths are in sides of the square; x and y lead from its middle to the photo's.
   const least = Math.min(image.naturalWidth, image.naturalHeight);
   const sizeAt = (zoom: number) => [(image.naturalWidth / least) * zoom, (image.naturalHeight / least) * zoom] as const;
@@ -61,17 +61,17 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
   const save = async (e: Event) => {
     e.preventDefault();
     closeSheet();
-    const photo = await drawn(side, side, (pen) =>
+    const photo = await toJpeg(side, side, (pen) =>
       pen.drawImage(image, left * side, top * side, width * side, height * side),
     );
-    if (photo) postWith('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
-    else refusal.value = say.noPicture;
+    if (photo) enqueueWithFiles('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
+    else lastError.value = strings.noImage;
   };
   const percent = (n: number) => `${n * 100}%`;
   return (
-    <Sheet title={say.yourPhoto}>
+    <Sheet title={strings.yourPhoto}>
       <form class="form scroll" onSubmit={save}>
-        <div class="crop" tabIndex={0} role="group" aria-label={say.movePhoto} onPointerDown={drag} onKeyDown={keys}>
+        <div class="crop" tabIndex={0} role="group" aria-label={strings.movePhoto} onPointerDown={drag} onKeyDown={keys}>
           <img
             src={src}
             alt=""
@@ -85,7 +85,7 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
           max={4}
           step={0.05}
           value={now.value.zoom}
-          aria-label={say.zoom}
+          aria-label={strings.zoom}
           onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
         />
         <footer class="ends">

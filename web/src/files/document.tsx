@@ -1,25 +1,25 @@
-// Files that take one line: documents, and pictures that open once.
+// Files that take one line: documents, and images that open once.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
-import { random } from '../api/session.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { randomId } from '../api/session.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { refusal, uploading, type Sending } from '../store/outbox.ts';
+import { lastError, uploading, type OutboxItem } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { bytes, t } from '../i18n/index.ts';
-import { download, isFinal, pause, troubleOf, type Trouble } from './fetch.ts';
-import type { Carrier } from './frame.tsx';
-import { endOf, noteEnd, recall } from './view-once.ts';
-import { howFar, Ring, troubleIcons } from './common.tsx';
-import { say } from './strings.ts';
+import { formatBytes, t } from '../i18n/index.ts';
+import { download, isFinal, retryDelay, toFileError, type FileError } from './fetch.ts';
+import type { AttachmentProps } from './frame.tsx';
+import { expiryOf, saveExpiry, loadExpiries } from './view-once.ts';
+import { uploadProgress, ProgressRing, errorIcons } from './common.tsx';
+import { strings } from './strings.ts';
 
-interface Lined {
+interface FileRowProps {
   icon: IconName;
   name: string;
   says: string;
   does?: string;
-  sending?: Sending;
+  sending?: OutboxItem;
   stop?: boolean;
   act?: () => void;
 }
@@ -41,19 +41,19 @@ export function Name({ name }: { name: string }) {
   );
 }
 
-export function Line({ icon, name, says, does, sending, stop, act }: Lined) {
+export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowProps) {
   const going = sending && uploading(sending) && !sending.refused ? sending : undefined;
   const inner = (
     <>
       {going ? (
-        <Ring sending={going} />
+        <ProgressRing sending={going} />
       ) : (
         <i class="sign">
           <Icon name={icon} />
         </i>
       )}
       <Name name={name} />
-      <span class="says cut num">{going ? howFar(going).says : says}</span>
+      <span class="says cut num">{going ? uploadProgress(going).says : says}</span>
     </>
   );
   return act ? (
@@ -66,29 +66,29 @@ export function Line({ icon, name, says, does, sending, stop, act }: Lined) {
   );
 }
 
-export function Document({ content: { file }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
-  const trouble = useSignal<Trouble | undefined>(undefined);
+export function Document({ content: { file }, conversation, message, sending, stop }: AttachmentProps & { stop?: boolean }) {
+  const trouble = useSignal<FileError | undefined>(undefined);
   const tries = useSignal(0);
   const save = () =>
     download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name)
-      .then(() => undefined, troubleOf)
+      .then(() => undefined, toFileError)
       .then((why) => {
         trouble.value = why;
         tries.value++;
       });
   useEffect(() => {
     if (trouble.value !== 'checking') return;
-    const timer = setTimeout(save, pause(tries.value));
+    const timer = setTimeout(save, retryDelay(tries.value));
     return () => clearTimeout(timer);
   }, [tries.value]);
   const name = file?.name || t.file;
-  const says = trouble.value ? say.troubles[trouble.value] : bytes(file?.media?.bytes ?? 0);
+  const says = trouble.value ? strings.troubles[trouble.value] : formatBytes(file?.media?.bytes ?? 0);
   return (
-    <Line
-      icon={trouble.value ? troubleIcons[trouble.value] : 'file'}
+    <FileRow
+      icon={trouble.value ? errorIcons[trouble.value] : 'file'}
       name={name}
       says={says}
-      does={say.download}
+      does={strings.download}
       sending={sending}
       stop={stop}
       act={message && !isFinal(trouble.value) ? save : undefined}
@@ -96,55 +96,55 @@ export function Document({ content: { file }, conversation, message, sending, st
   );
 }
 
-/** Once looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
-export function Once({ conversation: conversation_id, message, sending }: Carrier) {
+/** ViewOnceImage looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
+export function ViewOnceImage({ conversation: conversation_id, message, sending }: AttachmentProps) {
   const seq = message?.by === me.value ? undefined : message?.seq;
   const place = { conversation_id, seq };
-  const end = endOf(place);
+  const end = expiryOf(place);
   const recalled = useSignal(false);
   const asked = useSignal(false);
-  const request_id = useMemo(random, []); // A reply that was lost must not cost the only look.
+  const request_id = useMemo(randomId, []); // A reply that was lost must not cost the only look.
   useEffect(() => {
     if (seq)
-      void recall(place).then(() => {
+      void loadExpiries(place).then(() => {
         recalled.value = true;
       });
   }, [seq]);
   useEffect(() => {
-    if (!recalled.value || !open.value || end !== undefined) return;
+    if (!recalled.value || !connected.value || end !== undefined) return;
     call('Files.Openable', place).then(
       (r) => {
-        if (!r.yes && !asked.value) noteEnd(place, 0);
+        if (!r.yes && !asked.value) saveExpiry(place, 0);
       },
       () => {},
     );
-  }, [recalled.value, open.value]);
+  }, [recalled.value, connected.value]);
   useEffect(() => {
     if (!end) return;
-    const timer = setTimeout(() => noteEnd(place, 0), end - Date.now());
+    const timer = setTimeout(() => saveExpiry(place, 0), end - Date.now());
     return () => clearTimeout(timer);
   }, [end]);
   const look = async () => {
     try {
-      const [{ viewOnce }] = await Promise.all([import('./viewer.tsx'), recall(place)]);
-      if (endOf(place) === undefined) {
+      const [{ viewOnce }] = await Promise.all([import('./viewer.tsx'), loadExpiries(place)]);
+      if (expiryOf(place) === undefined) {
         asked.value = true;
         const { seconds = 0 } = await call('Files.Open', { ...place, request_id });
-        noteEnd(place, Date.now() + seconds * 1000); // Until it has been shown, they can try again.
+        saveExpiry(place, Date.now() + seconds * 1000); // Until it has been shown, they can try again.
       }
-      if (endOf(place)) viewOnce(conversation_id, message!);
+      if (expiryOf(place)) viewOnce(conversation_id, message!);
     } catch (no) {
-      if (isFinal(troubleOf(no))) noteEnd(place, 0);
-      else refusal.value = (no as Refused).passing === false ? (no as Refused).message : say.troubles.failed;
+      if (isFinal(toFileError(no))) saveExpiry(place, 0);
+      else lastError.value = (no as ApiError).passing === false ? (no as ApiError).message : strings.troubles.failed;
     }
   };
-  const says = seq && !recalled.value ? '' : end === 0 ? say.opened : say.once;
+  const says = seq && !recalled.value ? '' : end === 0 ? strings.opened : strings.once;
   return (
-    <Line
+    <FileRow
       icon="once"
       name={t.photo}
       says={says}
-      does={say.openOnce}
+      does={strings.openOnce}
       sending={sending}
       act={recalled.value && end !== 0 ? look : undefined}
     />

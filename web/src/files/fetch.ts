@@ -2,33 +2,33 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { knock, renew, renews } from '../api/http.ts';
-import { open, Refused } from '../api/socket.ts';
+import { httpCall, refreshToken, canRefreshToken } from '../api/http.ts';
+import { connected, ApiError } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import type { FilePlace } from '../api/types.gen.ts';
-import { hear } from '../store/sync.ts';
-import { find, forget, keep, type Entry, type Size } from './cache.ts';
+import { onEvent } from '../store/sync.ts';
+import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
-/** A Trouble is why a file is not there. */
-export type Trouble = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
+/** FileError is why a file is not there. */
+export type FileError = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
 
-const troubles: Record<string, Trouble> = {
+const troubles: Record<string, FileError> = {
   conflict: 'checking',
   expired: 'deleted',
   not_found: 'deleted',
   denied: 'refused',
 };
-export const troubleOf = (error: unknown): Trouble => troubles[(error as Refused).code] ?? 'failed';
+export const toFileError = (error: unknown): FileError => troubles[(error as ApiError).code] ?? 'failed';
 
 /** isFinal says that asking again does not help. */
-export const isFinal = (trouble?: Trouble) => trouble === 'deleted' || trouble === 'refused' || trouble === 'foreign';
+export const isFinal = (trouble?: FileError) => trouble === 'deleted' || trouble === 'refused' || trouble === 'foreign';
 
-/** pause is how long to wait after so many failures, in ms. */
-export const pause = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
+/** retryDelay is how long to wait after so many failures, in ms. */
+export const retryDelay = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
 
-/** whenGone tells of files that the person may not see any more, until the returned function is called. */
-export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
-  hear((event) => {
+/** onFileGone tells of files that the person may not see any more, until the returned function is called. */
+export const onFileGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
+  onEvent((event) => {
     const among = (conversation: number | undefined, is: (seq: number) => unknown) =>
       tell((p) => Boolean(p.seq && p.conversation_id === conversation && is(p.seq)));
     if (event.type === 'MessageRevoked') among(event.conversation, (seq) => seq === event.body.seq);
@@ -37,7 +37,7 @@ export const whenGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
     if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => event.body.seqs?.includes(seq));
     if (event.type === 'DialogLeft') among(event.body.conversation_id, () => true);
   });
-whenGone(forget);
+onFileGone(evict);
 
 /** ask keeps the browser's own cache out of it: signing out could not empty that. */
 async function ask(
@@ -57,25 +57,25 @@ async function ask(
       signal,
     });
   const answer = await get(session()?.token);
-  return answer.status === 401 && renews() ? get(await freshToken()) : answer;
+  return answer.status === 401 && canRefreshToken() ? get(await freshToken()) : answer;
 }
 
 /** An answer to HEAD has no body, so only its status says that a file is gone. */
 const finalCodes: Record<number, string> = { 403: 'denied', 404: 'not_found', 410: 'expired' };
 
-/** requireThere throws a Refused if the server no longer gives a file. Without an answer, what is here stays. */
+/** requireThere throws an ApiError if the server no longer gives a file. Without an answer, what is here stays. */
 async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
   const code = await ask('HEAD', place, size, signal).then(
     ({ status }) => finalCodes[status],
     () => undefined,
   );
-  if (code) throw new Refused(code, '');
+  if (code) throw new ApiError(code, '');
 }
 
-/** fetchFile throws a Refused if the server says no. */
+/** fetchFile throws an ApiError if the server says no. */
 export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
   const answer = await ask('GET', place, size, signal);
-  if (!answer.ok) throw new Refused(((await answer.json()) as { code: string }).code, '');
+  if (!answer.ok) throw new ApiError(((await answer.json()) as { code: string }).code, '');
   return answer.blob();
 }
 
@@ -83,22 +83,22 @@ let renewing: Promise<string> | undefined;
 
 /** freshToken renews the token once for all transfers that have found it expired. */
 export const freshToken = () =>
-  (renewing ??= renew().finally(() => {
+  (renewing ??= refreshToken().finally(() => {
     renewing = undefined;
   }));
 
-/** linkTo returns an address that needs no token. */
-export const linkTo = async (file: FilePlace) => (await knock('Files.Link', { file })).path!;
+/** signedUrl returns an address that needs no token. */
+export const signedUrl = async (file: FilePlace) => (await httpCall('Files.Link', { file })).path!;
 
 /** download has the browser save a file, however large. The name is for one that has none. */
 export async function download(file: FilePlace, name = '') {
-  Object.assign(document.createElement('a'), { href: `${await linkTo(file)}&download`, download: name }).click();
+  Object.assign(document.createElement('a'), { href: `${await signedUrl(file)}&download`, download: name }).click();
 }
 
 /** useFile fetches a file while a size is given. It tries again by itself as long as that can help. Nobody is told when a message's file is deleted, so it asks about one from the cache. */
 export function useFile(place: FilePlace | undefined, size: Size | undefined) {
   const key = JSON.stringify(place);
-  const got = useSignal<{ key: string; entry?: Entry; trouble?: Trouble } | undefined>(undefined);
+  const got = useSignal<{ key: string; entry?: Entry; trouble?: FileError } | undefined>(undefined);
   const tries = useSignal(0);
   const first = useMemo(() => place && find(place, 'small'), [key]); // Any size is better than none.
   const { entry = first, trouble } = got.value?.key === key ? (got.value ?? {}) : {};
@@ -107,23 +107,23 @@ export function useFile(place: FilePlace | undefined, size: Size | undefined) {
     const stop = new AbortController();
     let timer = 0;
     const there = find(place, size);
-    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => keep(place, size, blob)))
+    (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => cacheFile(place, size, blob)))
       .then(async (entry) => {
         got.value = { key, entry };
-        if (there && place.seq && open.value) await requireThere(place, size, stop.signal);
+        if (there && place.seq && connected.value) await requireThere(place, size, stop.signal);
       })
       .catch((error) => {
         if (stop.signal.aborted) return;
-        if (isFinal(troubleOf(error)))
-          forget((p) => p.ref === place.ref && p.conversation_id === place.conversation_id && p.seq === place.seq);
-        got.value = { key, entry, trouble: troubleOf(error) };
-        if (open.value) timer = self.setTimeout(() => tries.value++, pause(tries.value + 1));
+        if (isFinal(toFileError(error)))
+          evict((p) => p.ref === place.ref && p.conversation_id === place.conversation_id && p.seq === place.seq);
+        got.value = { key, entry, trouble: toFileError(error) };
+        if (connected.value) timer = self.setTimeout(() => tries.value++, retryDelay(tries.value + 1));
       });
     return () => {
       stop.abort();
       clearTimeout(timer);
     };
-  }, [key, size, tries.value, trouble === 'failed' && open.value]);
+  }, [key, size, tries.value, trouble === 'failed' && connected.value]);
   useEffect(
     () => () => {
       got.value = undefined;

@@ -3,9 +3,9 @@
 
 import type { Content } from '../api/types.gen.ts';
 import { Lazy } from '../ui/lazy.tsx';
-import { Words } from '../messages/message-text.tsx';
+import { MessageText } from '../messages/message-text.tsx';
 import type { Message } from '../store/log.ts';
-import type { Sending } from '../store/outbox.ts';
+import type { OutboxItem } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout } from './content.ts';
 
 /** frameOf returns the class and the style of the bubble. */
@@ -16,24 +16,24 @@ export function frameOf(content: Content) {
   return { kind: 'media', style: { '--width': `${width}px`, '--ratio': ratio } };
 }
 
-/** Carrier is a message that the server has, or one that is on its way. */
-export interface Carrier {
+/** AttachmentProps is a message that the server has, or one that is on its way. */
+export interface AttachmentProps {
   content: Content;
   conversation: number;
   message?: Message;
-  sending?: Sending;
+  sending?: OutboxItem;
 }
 
 const load = () => import('./attachment.tsx');
 
-export function Carried(carrier: Carrier) {
+export function AttachmentFrame(carrier: AttachmentProps) {
   const text = captionOf(carrier.content);
   return (
     <>
       <div class="room">
-        <Lazy load={load} what="Inside" props={carrier} quiet />
+        <Lazy load={load} what="Attachment" props={carrier} quiet />
       </div>
-      {text && <Words said={{ text }} />}
+      {text && <MessageText said={{ text }} />}
     </>
   );
 }

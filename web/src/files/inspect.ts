@@ -1,32 +1,32 @@
 // What the browser can find out about a file before it is sent.
 
-export interface Offered {
+export interface PickedFile {
   file: File;
-  kind: 'picture' | 'film' | 'document';
+  kind: 'image' | 'video' | 'document';
   width?: number;
   height?: number;
   duration_ms?: number;
   poster?: Blob;
 }
 
-/** The formats that the server takes as pictures and films. */
-const pictures = /^image\/(jpeg|png|gif|webp)$/;
-const films = /^video\/(mp4|webm|quicktime)$/;
+/** The formats that the server takes as images and videos. */
+const imageTypes = /^image\/(jpeg|png|gif|webp)$/;
+const videoTypes = /^video\/(mp4|webm|quicktime)$/;
 
-/** looksShowable says whether people expect to see a file in the chat. Not all systems know the type of HEIC. */
-export const looksShowable = (file: File) => /^(image|video)\//.test(file.type) || /\.hei[cf]$/i.test(file.name);
+/** looksLikeMedia says whether people expect to see a file in the chat. Not all systems know the type of HEIC. */
+export const looksLikeMedia = (file: File) => /^(image|video)\//.test(file.type) || /\.hei[cf]$/i.test(file.name);
 
 /** A file that the browser has not understood after so many ms is a document. */
-const patience = 10_000;
+const decodeTimeout = 10_000;
 /** The longer side of a poster, in px: that of the server's larger thumbnail. */
 const posterSide = 1280;
 
-export async function examine(file: File): Promise<Offered> {
+export async function inspectFile(file: File): Promise<PickedFile> {
   const url = URL.createObjectURL(file);
-  const found = pictures.test(file.type) ? picture(url) : films.test(file.type) ? film(url) : undefined;
+  const found = imageTypes.test(file.type) ? inspectImage(url) : videoTypes.test(file.type) ? inspectVideo(url) : undefined;
   const facts = await Promise.race([
     found?.catch(() => undefined),
-    new Promise<undefined>((resolve) => setTimeout(resolve, patience)),
+    new Promise<undefined>((resolve) => setTimeout(resolve, decodeTimeout)),
   ]);
   URL.revokeObjectURL(url);
   return { file, kind: 'document', ...facts };
@@ -38,13 +38,13 @@ const happens = (el: HTMLElement, type: string) =>
     el.onerror = reject;
   });
 
-async function picture(src: string): Promise<Partial<Offered>> {
+async function inspectImage(src: string): Promise<Partial<PickedFile>> {
   const image = Object.assign(new Image(), { src });
   await happens(image, 'load');
-  return { kind: 'picture', width: image.naturalWidth, height: image.naturalHeight };
+  return { kind: 'image', width: image.naturalWidth, height: image.naturalHeight };
 }
 
-async function film(src: string): Promise<Partial<Offered> | undefined> {
+async function inspectVideo(src: string): Promise<Partial<PickedFile> | undefined> {
   const video = Object.assign(document.createElement('video'), {
     muted: true,
     playsInline: true,
@@ -61,20 +61,20 @@ async function film(src: string): Promise<Partial<Offered> | undefined> {
     if (!width) return undefined;
     if (video.duration === Infinity) await seek(1e9); // What browsers record does not say how long it is.
     const seconds = Number.isFinite(video.duration) ? video.duration : 0;
-    await seek(Math.min(1, seconds / 4)); // Many films begin with black.
+    await seek(Math.min(1, seconds / 4)); // Many videos begin with black.
     const scale = Math.min(1, posterSide / Math.max(width, height));
-    const poster = await drawn(width * scale, height * scale, (pen) =>
+    const poster = await toJpeg(width * scale, height * scale, (pen) =>
       pen.drawImage(video, 0, 0, width * scale, height * scale),
     );
-    return { kind: 'film', width, height, duration_ms: Math.round(seconds * 1000), poster };
+    return { kind: 'video', width, height, duration_ms: Math.round(seconds * 1000), poster };
   } finally {
     video.removeAttribute('src');
     video.load();
   }
 }
 
-/** drawn returns a JPEG. What is left transparent is white. */
-export function drawn(
+/** toJpeg returns a JPEG. What is left transparent is white. */
+export function toJpeg(
   width: number,
   height: number,
   draw: (pen: CanvasRenderingContext2D) => void,
@@ -89,8 +89,8 @@ export function drawn(
 /** An album has at most so many items. */
 const albumItems = 10;
 
-/** inAlbums divides items evenly, so that eleven do not leave one alone. */
-export function inAlbums<T>(items: readonly T[]): T[][] {
+/** splitIntoAlbums divides items evenly, so that eleven do not leave one alone. */
+export function splitIntoAlbums<T>(items: readonly T[]): T[][] {
   const n = Math.ceil(items.length / albumItems);
   const edge = (i: number) => Math.ceil((i * items.length) / n);
   return Array.from({ length: n }, (_, i) => items.slice(edge(i), edge(i + 1)));

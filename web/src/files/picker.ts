@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 
-export function askFor(accept: string, multiple: boolean, take: (files: File[]) => void) {
+export function openFilePicker(accept: string, multiple: boolean, take: (files: File[]) => void) {
   const input = Object.assign(document.createElement('input'), { type: 'file', accept, multiple });
   input.onchange = () => {
     if (input.files!.length) take([...input.files!]);
@@ -14,13 +14,13 @@ export function askFor(accept: string, multiple: boolean, take: (files: File[]) 
 }
 
 const offer = async (d: Dialog, files: File[], documents = false) =>
-  (await import('./send-sheet.tsx')).offer(d, files, documents);
+  (await import('./send-sheet.tsx')).openSendSheet(d, files, documents);
 
-export const pick = (d: Dialog, documents: boolean) =>
-  askFor(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
+export const pickFiles = (d: Dialog, documents: boolean) =>
+  openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
 
-/** useOffered takes the files that are pasted or dropped anywhere on the page. It says whether some are being dragged over it. */
-export function useOffered(d: Dialog, takes = true): boolean {
+/** useFileDrop takes the files that are pasted or dropped anywhere on the page. It says whether some are being dragged over it. */
+export function useFileDrop(d: Dialog, takes = true): boolean {
   const depth = useSignal(0); // Each element that they pass says that they come and go.
   useEffect(() => {
     const stop = new AbortController();
@@ -30,7 +30,7 @@ export function useOffered(d: Dialog, takes = true): boolean {
         (e) => {
           const data = 'clipboardData' in e ? e.clipboardData : e.dataTransfer;
           const has = (kind: string) => data?.types.includes(kind);
-          if (!has('Files') || (type === 'paste' && has('text/html') && has('text/plain'))) return; // Office programs add a picture of the text.
+          if (!has('Files') || (type === 'paste' && has('text/html') && has('text/plain'))) return; // Office programs add an image of the text.
           e.preventDefault();
           if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act([...data!.files]);
         },

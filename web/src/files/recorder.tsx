@@ -5,29 +5,29 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { alone, length } from './common.tsx';
+import { pauseOthers, formatPlayTime } from './common.tsx';
 import { sendVoice } from './send.ts';
 import { resampled } from './waveform.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** The loudness is measured every so many ms. So many of the last are on the screen, and so many go with the message. */
 const [pace, shown, sent] = [60, 120, 100];
 /** What is shorter was a double click. After the longest the microphone is closed, for it was probably forgotten. Both in ms. */
 const [shortest, longest] = [400, 30 * 60_000];
 
-interface Recorded {
+interface AudioClip {
   sound: Blob;
   ms: number;
   levels: number[];
 }
-interface Recording {
-  stop(): Promise<Recorded>;
+interface ActiveRecording {
+  stop(): Promise<AudioClip>;
 }
 
-async function record(heard: (levels: number[], ms: number) => void): Promise<Recording> {
+async function record(heard: (levels: number[], ms: number) => void): Promise<ActiveRecording> {
   const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
   const mimeType = ['audio/webm;codecs=opus', 'audio/mp4'].find((type) => MediaRecorder.isTypeSupported(type));
   const recorder = new MediaRecorder(stream, { mimeType, audioBitsPerSecond: 48_000 });
@@ -47,7 +47,7 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
     if (performance.now() - began > longest) recorder.stop();
   }, pace);
   recorder.ondataavailable = (e) => pieces.push(e.data);
-  const stopped = new Promise<Recorded>((resolve) => {
+  const stopped = new Promise<AudioClip>((resolve) => {
     recorder.onstop = () => {
       // Also when the microphone is unplugged.
       clearInterval(timer);
@@ -69,7 +69,7 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Re
   };
 }
 
-const send = (conversation: number, { sound, ms, levels }: Recorded) =>
+const send = (conversation: number, { sound, ms, levels }: AudioClip) =>
   sendVoice(
     conversation,
     sound,
@@ -78,17 +78,17 @@ const send = (conversation: number, { sound, ms, levels }: Recorded) =>
   );
 
 /** askAbout asks what becomes of a recording that the person has left without sending or discarding it. */
-function askAbout(conversation: number, recorded: Recorded) {
+function askAbout(conversation: number, recorded: AudioClip) {
   const d = dialog(conversation);
   if (!d) return;
   openSheet(() => (
-    <Sheet title={say.sendRecording}>
+    <Sheet title={strings.sendRecording}>
       <p class="soft pad">
-        <bdi>{titleOf(d)}</bdi> · {t.voice}, {length(recorded.ms)}
+        <bdi>{titleOf(d)}</bdi> · {t.voice}, {formatPlayTime(recorded.ms)}
       </p>
       <footer class="ends">
         <button class="button" onClick={closeSheet}>
-          {say.discardRecording}
+          {strings.discardRecording}
         </button>
         <button
           class="button main"
@@ -106,7 +106,7 @@ function askAbout(conversation: number, recorded: Recorded) {
 
 export function Recorder({ conversation, end }: { conversation: number; end: () => void }) {
   const now = useSignal({ levels: [] as number[], ms: 0 });
-  const recording = useRef<Promise<Recording | void>>(undefined);
+  const recording = useRef<Promise<ActiveRecording | void>>(undefined);
   const box = useRef<HTMLDivElement>(null);
   const decided = useRef(false);
   const stop = async (then?: typeof send) => {
@@ -120,11 +120,11 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
     end();
   };
   useEffect(() => {
-    alone();
+    pauseOthers();
     recording.current = record((levels, ms) => {
       now.value = { levels: levels.slice(-shown), ms };
     }).catch((error: Error) => {
-      refusal.value = error.name === 'NotAllowedError' ? say.micRefused : say.noMic;
+      lastError.value = error.name === 'NotAllowedError' ? strings.micRefused : strings.noMic;
       end();
     });
     return () => void stop(askAbout);
@@ -143,7 +143,7 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
       class="recorder"
       ref={box}
       role="group"
-      aria-label={say.recording}
+      aria-label={strings.recording}
       onKeyDown={(e) => {
         if (e.key === 'Escape') {
           e.preventDefault();
@@ -154,22 +154,22 @@ export function Recorder({ conversation, end }: { conversation: number; end: () 
       <button
         type="button"
         class="icon"
-        aria-label={say.discardRecording}
-        title={say.discardRecording}
+        aria-label={strings.discardRecording}
+        title={strings.discardRecording}
         onClick={() => finish()}
       >
         <Icon name="bin" />
       </button>
       <i class={now.value.ms ? 'live on' : 'live'} />
       <span class="num" role="timer">
-        {length(Math.floor(now.value.ms / 1000) * 1000)}
+        {formatPlayTime(Math.floor(now.value.ms / 1000) * 1000)}
       </span>
       <span class="wave grow" dir="ltr">
         {now.value.levels.map((level, i) => (
           <i key={i} class="on" style={{ height: `${3 + Math.min(1, level * 2) * 23}px` }} />
         ))}
       </span>
-      <button type="button" class="icon send" aria-label={say.sendRecording} onClick={() => finish(send)}>
+      <button type="button" class="icon send" aria-label={strings.sendRecording} onClick={() => finish(send)}>
         <Icon name="send" />
       </button>
     </div>

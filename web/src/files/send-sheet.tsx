@@ -6,30 +6,30 @@ import { call } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { begin, draftIn } from '../messages/drafts.ts';
+import { setDraft, draftIn } from '../messages/drafts.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { bytes, t } from '../i18n/index.ts';
-import { Line } from './document.tsx';
-import { askFor } from './picker.ts';
-import { examine, looksShowable, type Offered } from './inspect.ts';
-import { length, useAddress } from './common.tsx';
+import { formatBytes, t } from '../i18n/index.ts';
+import { FileRow } from './document.tsx';
+import { openFilePicker } from './picker.ts';
+import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
+import { formatPlayTime, useObjectUrl } from './common.tsx';
 import { sendFiles } from './send.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** So many files are taken at a time: each has a preview. Servers take captions of this length unless they are told otherwise. */
 const [mostFiles, longestCaption] = [50, 1024];
 
 /** offered is what the open sheet has. Those that are still being examined have no kind yet. */
-const offered = signal<readonly (Offered | { file: File; kind?: undefined })[]>([]);
+const offered = signal<readonly (PickedFile | { file: File; kind?: undefined })[]>([]);
 const leftOut = signal(false);
 /** largest is the server's limit, when it has said it. */
 const largest = signal(Infinity);
 
-/** offer opens the sheet, or adds to the one that is open. */
-export async function offer(dialog: Dialog, files: File[], documents: boolean) {
+/** openSendSheet opens the sheet, or adds to the one that is open. */
+export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean) {
   if (!document.querySelector('.offered')) {
     offered.value = [];
-    openSheet(() => <Offer dialog={dialog} asDocuments={documents} />);
+    openSheet(() => <SendSheet dialog={dialog} asDocuments={documents} />);
     call('Files.List', { limit: 1 }).then(
       (r) => {
         largest.value = r.max_file_bytes || Infinity;
@@ -41,15 +41,15 @@ export async function offer(dialog: Dialog, files: File[], documents: boolean) {
   leftOut.value = taken.length < files.length;
   offered.value = [...offered.value, ...taken.map((file) => ({ file }))];
   for (const file of taken) {
-    const found = await examine(file);
+    const found = await inspectFile(file);
     offered.value = offered.value.map((f) => (f.file === file ? found : f));
   }
 }
 
 const unfit = (file: File) =>
-  !file.size ? say.empty : file.size > largest.value ? say.tooLarge(bytes(largest.value)) : '';
+  !file.size ? strings.empty : file.size > largest.value ? strings.tooLarge(formatBytes(largest.value)) : '';
 
-function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
+function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
   const conversation = d.conversation_id!;
   const draft = draftIn(conversation).text ?? '';
   const drafted = draft.length <= longestCaption; // What was begun becomes the caption.
@@ -60,7 +60,7 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
     useSignal(false),
   ];
   const all = offered.value.filter((f) => !unfit(f.file));
-  const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksShowable(f.file)));
+  const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksLikeMedia(f.file)));
   const photos = tiles.length === all.length && all.every((f) => f.file.type.startsWith('image/'));
   const mayOnce = photos && all.length === 1 && Boolean(d.peer || (d.info?.type === 'GROUP' && !d.info.large));
   const notOnce = once.value && !mayOnce; // Only the person takes that wish back.
@@ -71,8 +71,8 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
     if (!all.length || notOnce) return;
     closeSheet();
     if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // After the sheet has given the focus back.
-    if (drafted) begin(conversation, { text: '', entities: [] });
-    sendFiles(conversation, all as Offered[], {
+    if (drafted) setDraft(conversation, { text: '', entities: [] });
+    sendFiles(conversation, all as PickedFile[], {
       caption: caption.value.trim(),
       documents: documents.value,
       once: once.value,
@@ -96,10 +96,10 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
         !all.length
           ? t.files
           : photos
-            ? say.sendPhotos(all.length)
+            ? strings.sendPhotos(all.length)
             : all.length === 1 && tiles.length
-              ? say.sendVideo
-              : say.sendFiles(all.length)
+              ? strings.sendVideo
+              : strings.sendFiles(all.length)
       }
     >
       <form
@@ -121,21 +121,21 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
             {offered.value
               .filter((f) => !tiles.includes(f))
               .map((f) => (
-                <Listed key={f.file} file={f.file} unshown={!documents.value && looksShowable(f.file)} />
+                <FileRow key={f.file} file={f.file} unshown={!documents.value && looksLikeMedia(f.file)} />
               ))}
           </ul>
-          {tiles.some((f) => f.file.type === 'video/webm') && <p class="small soft">{say.filmAsItIs}</p>}
+          {tiles.some((f) => f.file.type === 'video/webm') && <p class="small soft">{strings.videoAsItIs}</p>}
           {leftOut.value && (
             <p class="small wrong" role="alert">
-              {say.tooMany(mostFiles)}
+              {strings.tooMany(mostFiles)}
             </p>
           )}
         </div>
         {(once.value || all.some((f) => f.kind !== 'document')) && (
           <ul class="rows">
             <Switch
-              name={say.asDocuments}
-              hint={say.asDocumentsSays}
+              name={strings.asDocuments}
+              hint={strings.asDocumentsSays}
               on={documents.value}
               set={(on) => {
                 documents.value = on;
@@ -143,8 +143,8 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
             />
             {(mayOnce || once.value) && (
               <Switch
-                name={say.once}
-                hint={say.onceSays}
+                name={strings.once}
+                hint={strings.onceSays}
                 on={once.value}
                 set={(on) => {
                   once.value = on;
@@ -155,7 +155,7 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
         )}
         {notOnce && (
           <p class="small wrong" role="alert">
-            {say.notOnce}
+            {strings.notOnce}
           </p>
         )}
         <label class="field tall">
@@ -164,8 +164,8 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
             rows={1}
             dir="auto"
             maxLength={longestCaption}
-            placeholder={say.caption}
-            aria-label={say.caption}
+            placeholder={strings.caption}
+            aria-label={strings.caption}
             value={caption.value}
             onInput={(e) => {
               caption.value = e.currentTarget.value;
@@ -177,10 +177,10 @@ function Offer({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolea
           <button
             type="button"
             class="button plain"
-            onClick={() => askFor('', true, (files) => void offer(d, files, false))}
+            onClick={() => openFilePicker('', true, (files) => void openSendSheet(d, files, false))}
           >
             <Icon name="plus" small />
-            {say.addMore}
+            {strings.addMore}
           </button>
           <button class="button main" disabled={!all.length || notOnce}>
             {t.send}
@@ -197,21 +197,21 @@ function Remove({ file }: { file: File }) {
     offered.value = offered.value.filter((f) => f.file !== file);
   };
   return (
-    <button type="button" class="icon" aria-label={say.remove(file.name)} onClick={remove}>
+    <button type="button" class="icon" aria-label={strings.remove(file.name)} onClick={remove}>
       <Icon name="x" small />
     </button>
   );
 }
 
-function Preview({ file, kind, poster, duration_ms }: Partial<Offered> & { file: File }) {
-  const src = useAddress(kind === 'picture' ? file : poster);
+function Preview({ file, kind, poster, duration_ms }: Partial<PickedFile> & { file: File }) {
+  const src = useObjectUrl(kind === 'image' ? file : poster);
   return (
     <li class="tile">
       {src && <img src={src} alt={file.name} />}
-      {kind === 'film' && (
+      {kind === 'video' && (
         <span class="pill num">
-          {length(duration_ms)}
-          <span> · {bytes(file.size)}</span>
+          {formatPlayTime(duration_ms)}
+          <span> · {formatBytes(file.size)}</span>
         </span>
       )}
       <Remove file={file} />
@@ -219,10 +219,10 @@ function Preview({ file, kind, poster, duration_ms }: Partial<Offered> & { file:
   );
 }
 
-const Listed = ({ file, unshown }: { file: File; unshown: boolean }) => (
+const FileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
   <li class="listed">
-    <Line icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={bytes(file.size)} />
+    <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={formatBytes(file.size)} />
     <Remove file={file} />
-    {unfit(file) ? <p class="small wrong">{unfit(file)}</p> : unshown && <p class="small soft">{say.onlyAsDocument}</p>}
+    {unfit(file) ? <p class="small wrong">{unfit(file)}</p> : unshown && <p class="small soft">{strings.onlyAsDocument}</p>}
   </li>
 );

@@ -2,18 +2,18 @@
 
 import { signal } from '@preact/signals';
 import type { Method, Request } from '../api/socket.ts';
-import { random } from '../api/session.ts';
+import { randomId } from '../api/session.ts';
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 import { confirm } from '../ui/sheet.tsx';
-import { begin, draftIn, keepDraft } from '../messages/drafts.ts';
+import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
 import { load, save } from '../store/persist.ts';
 import { lastSeq } from '../store/log.ts';
-import { discard, outbox, post, type Part, type Sending } from '../store/outbox.ts';
+import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
 import { captionOf, itemsOf, withCaption } from './content.ts';
-import { inAlbums, type Offered } from './inspect.ts';
-import { say } from './strings.ts';
+import { splitIntoAlbums, type PickedFile } from './inspect.ts';
+import { strings } from './strings.ts';
 
 /** progress says how many bytes of something in the outbox have left, by its id. Other tabs hear it, too. */
 export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
@@ -27,7 +27,7 @@ const note = ([id, now]: [string, (typeof progress.value)[string]]) => {
   );
 };
 tabs.onmessage = (event) => note(event.data);
-export const report = (...news: Parameters<typeof note>[0]) => {
+export const reportProgress = (...news: Parameters<typeof note>[0]) => {
   note(news);
   tabs.postMessage(news);
 };
@@ -41,33 +41,33 @@ outbox.subscribe((all) => {
 /** blobsOf returns the bytes of each part of something in the outbox. */
 export const blobsOf = async (id: string) => here.get(id) ?? (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
 
-/** An Add notes a file that a request needs, and returns what the request calls it. */
-export type Add = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
+/** AddFile notes a file that a request needs, and returns what the request calls it. */
+export type AddFile = (blob: Blob, name: string, original?: boolean) => { ref: string; bytes: number };
 
-/** postWith is post for a request with files. */
-export function postWith<M extends Method>(
+/** enqueueWithFiles is post for a request with files. */
+export function enqueueWithFiles<M extends Method>(
   method: M,
-  make: (add: Add) => Omit<Request<M>, 'request_id'>,
-  more?: Pick<Sending, 'since' | 'batch'>,
+  make: (add: AddFile) => Omit<Request<M>, 'request_id'>,
+  more?: Pick<OutboxItem, 'since' | 'batch'>,
 ) {
-  const [id, parts, blobs] = [random(), [] as Part[], [] as Blob[]];
+  const [id, parts, blobs] = [randomId(), [] as PendingFile[], [] as Blob[]];
   const request = make((blob, name, original) => {
-    const ref = `new-${random()}`;
+    const ref = `new-${randomId()}`;
     parts.push({ as: ref, name, mime: original ? '' : blob.type.split(';')[0]!, bytes: blob.size, original });
     blobs.push(blob);
     return { ref, bytes: blob.size };
   });
   void save(`blobs:${id}`, blobs);
-  void post(method, request, { ...more, id, parts });
+  void enqueue(method, request, { ...more, id, parts });
   here.set(id, blobs);
 }
 
 type Reply = Request<'Messages.Send'>['reply'];
 
-function send(conversation_id: number, contents: ((add: Add) => Content)[], caption: string, reply: Reply) {
-  const more = { since: lastSeq(log(conversation_id).value) ?? 0, batch: random() };
+function send(conversation_id: number, contents: ((add: AddFile) => Content)[], caption: string, reply: Reply) {
+  const more = { since: lastSeq(log(conversation_id).value) ?? 0, batch: randomId() };
   for (const [i, content] of contents.entries()) {
-    postWith(
+    enqueueWithFiles(
       'Messages.Send',
       (add) => ({
         conversation_id,
@@ -82,17 +82,17 @@ function send(conversation_id: number, contents: ((add: Add) => Content)[], capt
 /** takeReply returns the message that the person was about to answer. What is sent now is the answer. */
 function takeReply(conversation: number): Reply {
   const seq = draftIn(conversation).reply_seq;
-  begin(conversation, { reply_seq: undefined });
-  keepDraft(conversation);
+  setDraft(conversation, { reply_seq: undefined });
+  saveDraft(conversation);
   return seq ? { seq } : undefined;
 }
 
 const asDocument =
   (blob: Blob, name: string) =>
-  (add: Add): Content => ({ file: { media: add(blob, name, true), name } });
+  (add: AddFile): Content => ({ file: { media: add(blob, name, true), name } });
 
-export function asItem({ file, kind, width, height, duration_ms, poster }: Offered, add: Add): AlbumItem {
-  if (kind === 'picture') return { image: { media: add(file, file.name), width, height } };
+export function asItem({ file, kind, width, height, duration_ms, poster }: PickedFile, add: AddFile): AlbumItem {
+  if (kind === 'image') return { image: { media: add(file, file.name), width, height } };
   return {
     video: {
       poster: poster && { media: add(poster, 'poster.jpg') },
@@ -104,14 +104,14 @@ export function asItem({ file, kind, width, height, duration_ms, poster }: Offer
   };
 }
 
-/** sendFiles sends pictures and films in albums, then the documents. The first message has the caption. */
+/** sendFiles sends images and videos in albums, then the documents. The first message has the caption. */
 export function sendFiles(
   conversation: number,
-  files: readonly Offered[],
+  files: readonly PickedFile[],
   how: { caption: string; documents: boolean; once: boolean },
 ) {
   const shown = files.filter((f) => f.kind !== 'document' && !how.documents);
-  const albums = inAlbums(shown).map((some) => (add: Add): Content => {
+  const albums = splitIntoAlbums(shown).map((some) => (add: AddFile): Content => {
     const items = some.map((f) => asItem(f, add));
     return items.length > 1
       ? { album: { items } }
@@ -137,15 +137,15 @@ export function sendVoice(conversation: number, sound: Blob, duration_ms: number
   );
 }
 
-/** asDocuments sends pictures and films that the server has refused as they are, after a warning. */
-export const asDocuments = (sending: Sending<'Messages.Send'>) =>
-  confirm(t.asDocument, say.asDocumentsSays, t.send, () => void sendAsDocuments(sending));
+/** asDocuments sends images and videos that the server has refused as they are, after a warning. */
+export const asDocuments = (sending: OutboxItem<'Messages.Send'>) =>
+  confirm(t.asDocument, strings.asDocumentsSays, t.send, () => void sendAsDocuments(sending));
 
 async function sendAsDocuments({
   id,
   parts = [],
   request: { conversation_id, content, reply },
-}: Sending<'Messages.Send'>) {
+}: OutboxItem<'Messages.Send'>) {
   const blobs = await blobsOf(id);
   if (!blobs) return;
   const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Without the posters.
@@ -160,9 +160,9 @@ async function sendAsDocuments({
 
 /** cancel gives up a message, and frees the space that its files take on the server. */
 export async function cancel(id: string) {
-  const stored = (await load<Sending>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may be further.
+  const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may be further.
   const { parts = [], refused } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
   if (!refused && parts.every((p) => p.done)) return; // It is too late: the message may be there.
   discard(id);
-  for (const { ref } of parts) if (ref) void post('Files.Delete', { ref });
+  for (const { ref } of parts) if (ref) void enqueue('Files.Delete', { ref });
 }

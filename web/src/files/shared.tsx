@@ -2,28 +2,28 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
 import { usePages } from '../groups/pagination.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
-import { brief, language, t } from '../i18n/index.ts';
+import { formatShortTime, language, t } from '../i18n/index.ts';
 import { refOf } from './content.ts';
 import { Document } from './document.tsx';
-import { whenGone } from './fetch.ts';
+import { onFileGone } from './fetch.ts';
 import { slidesOf } from './slides.ts';
 import { Tile } from './tile.tsx';
 import { Voice } from './voice.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-type Kind = keyof typeof say.kinds;
+type Kind = keyof typeof strings.kinds;
 
 const kindOf = ({ body: { content } }: Message): Kind | undefined =>
   !refOf(content)?.startsWith('kith-') ? undefined : content?.voice ? 'voice' : content?.file ? 'documents' : 'media';
 
-export function Shared({ dialog: d }: { dialog: Dialog }) {
+export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
   const kind = useSignal<Kind>('media');
   const back = useRef<HTMLAnchorElement>(null);
@@ -37,7 +37,7 @@ export function Shared({ dialog: d }: { dialog: Dialog }) {
   useEffect(() => back.current!.focus(), []);
   useEffect(
     () =>
-      whenGone((gone) => {
+      onFileGone((gone) => {
         items.value = items.value?.filter(({ seq }) => !gone({ conversation_id, seq }));
       }),
     [],
@@ -60,7 +60,7 @@ export function Shared({ dialog: d }: { dialog: Dialog }) {
       <div class="scroll">
         <div class="shared">
           <div class="tabs">
-            {(Object.keys(say.kinds) as Kind[]).map((k) => (
+            {(Object.keys(strings.kinds) as Kind[]).map((k) => (
               <button
                 key={k}
                 aria-pressed={k === kind.value}
@@ -68,7 +68,7 @@ export function Shared({ dialog: d }: { dialog: Dialog }) {
                   kind.value = k;
                 }}
               >
-                {say.kinds[k]}
+                {strings.kinds[k]}
               </button>
             ))}
           </div>
@@ -96,11 +96,11 @@ export function Shared({ dialog: d }: { dialog: Dialog }) {
             (whole ? (
               <div class="nothing">
                 <Icon name="attach" />
-                <h2>{say.noneShared}</h2>
-                <p class="small soft">{say.noneSharedSays}</p>
+                <h2>{strings.noneShared}</h2>
+                <p class="small soft">{strings.noneSharedSays}</p>
               </div>
             ) : (
-              !open.value && <p class="nothing soft">{say.needsConnection}</p>
+              !connected.value && <p class="nothing soft">{strings.needsConnection}</p>
             ))}
           <div ref={end} class="end" />
         </div>
@@ -114,11 +114,11 @@ function Row({ dialog: d, message }: { dialog: Dialog; message: Message }) {
   return (
     <li>
       <What content={message.body.content!} conversation={d.conversation_id!} message={message} stop />
-      <a href={toChat(d.conversation_id!, message.seq)} title={say.toMessage}>
+      <a href={toChat(d.conversation_id!, message.seq)} title={strings.toMessage}>
         <span class="small soft cut" dir="auto">
           {authorOf(d, message)}
         </span>
-        <span class="tiny soft">{brief(message.at)}</span>
+        <span class="tiny soft">{formatShortTime(message.at)}</span>
       </a>
     </li>
   );

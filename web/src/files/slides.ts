@@ -1,4 +1,4 @@
-// The pictures and films of a conversation, one after the other.
+// The images and videos of a conversation, one after the other.
 
 import { call } from '../api/socket.ts';
 import type { AlbumItem } from '../api/types.gen.ts';

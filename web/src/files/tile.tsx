@@ -1,4 +1,4 @@
-// A picture, or the poster of a film: in a message, and among the files of a chat.
+// An image, or the poster of a video: in a message, and among the files of a chat.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -7,9 +7,9 @@ import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import type { Size } from './cache.ts';
 import { isFinal, useFile } from './fetch.ts';
-import type { Carrier } from './frame.tsx';
-import { length, Troubled, useBlur, useUnsent } from './common.tsx';
-import { say } from './strings.ts';
+import type { AttachmentProps } from './frame.tsx';
+import { formatPlayTime, FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
+import { strings } from './strings.ts';
 
 /** The small thumbnail has so many px. On a dense screen one of them may cover one and a half. */
 const small = 320;
@@ -22,7 +22,7 @@ function sizeFor(box: DOMRectReadOnly, { width = 1, height = 1, media }: Image):
   return side * Math.max(1, Math.min(devicePixelRatio, 2) / 1.5) <= small ? 'small' : 'medium';
 }
 
-interface Props extends Omit<Carrier, 'content'> {
+interface Props extends Omit<AttachmentProps, 'content'> {
   item: AlbumItem;
   index: number;
   grow?: number;
@@ -31,7 +31,7 @@ interface Props extends Omit<Carrier, 'content'> {
   open?: () => void;
 }
 
-/** Tile has its picture while it is less than a screen away. With stop, Tab stops at it. With open, a click does that. */
+/** Tile has its image while it is less than a screen away. With stop, Tab stops at it. With open, a click does that. */
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
   const image = item.image ?? item.video?.poster;
   const ref = image?.media?.ref;
@@ -39,7 +39,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
   const ours = message && !foreign && ref?.startsWith('kith-');
   const box = useRef<HTMLButtonElement>(null);
   const size = useSignal<Size | undefined>(undefined);
-  const far = useSignal(false); // Then the cache may drop its picture.
+  const far = useSignal(false); // Then the cache may drop its image.
   useEffect(() => {
     const watch = new IntersectionObserver(
       (seen) => {
@@ -56,10 +56,10 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
     ours && !far.value ? { ref, conversation_id: conversation, seq: message.seq } : undefined,
     size.value,
   );
-  const src = useUnsent(sending, ref) ?? url;
+  const src = useOutboxUrl(sending, ref) ?? url;
   const blur = useBlur(ours ? image?.blur : undefined); // Only that of an upload was made by the server.
   const troubled = foreign ? 'foreign' : !src && (!item.video || isFinal(trouble)) ? trouble : undefined;
-  const name = [item.video ? `${t.video}, ${length(item.video.duration_ms)}` : t.photo, label]
+  const name = [item.video ? `${t.video}, ${formatPlayTime(item.video.duration_ms)}` : t.photo, label]
     .filter(Boolean)
     .join(': ');
   const click = async () => {
@@ -74,19 +74,19 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
       ref={box}
       style={{ flexGrow: grow }}
       tabIndex={stop ? 0 : -1}
-      aria-label={troubled ? `${name}: ${say.troubles[troubled]}` : name}
+      aria-label={troubled ? `${name}: ${strings.troubles[troubled]}` : name}
       aria-disabled={!message || (!open && troubled && troubled !== 'failed')}
       onClick={click}
     >
       {blur && !isFinal(troubled) && <img src={blur} alt="" />}
       {src && <img src={src} alt="" draggable={false} />}
       {troubled ? (
-        <Troubled trouble={troubled} />
+        <FileErrorLabel trouble={troubled} />
       ) : (
         item.video &&
         message && (
           <>
-            <span class="pill num">{length(item.video.duration_ms)}</span>
+            <span class="pill num">{formatPlayTime(item.video.duration_ms)}</span>
             <span class="ring">
               <Icon name="play" />
             </span>

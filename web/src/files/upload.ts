@@ -3,15 +3,15 @@
 
 import { effect } from '@preact/signals';
 import { Upload, type DetailedError } from 'tus-js-client';
-import { renews } from '../api/http.ts';
-import { call, open, refusalOf, Refused } from '../api/socket.ts';
+import { canRefreshToken } from '../api/http.ts';
+import { call, connected, toApiError, ApiError } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import { load } from '../store/persist.ts';
-import { flush, outbox, refuse, replace, uploading, type Part, type Sending } from '../store/outbox.ts';
-import { keep } from './cache.ts';
-import { freshToken, pause } from './fetch.ts';
-import { blobsOf, report } from './send.ts';
-import { say } from './strings.ts';
+import { flush, outbox, markFailed, replace, uploading, type PendingFile, type OutboxItem } from '../store/outbox.ts';
+import { cacheFile } from './cache.ts';
+import { freshToken, retryDelay } from './fetch.ts';
+import { blobsOf, reportProgress } from './send.ts';
+import { strings } from './strings.ts';
 
 /** Without HTTP/2 a browser has six connections to a server. The others are left for what is fetched. */
 const atOnce = 3;
@@ -36,7 +36,7 @@ export function uploadAll() {
 }
 
 async function uploadParts(id: string) {
-  const stored = (await load<Sending>(`outbox:${id}`)).get(`outbox:${id}`);
+  const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`);
   if (stored) replace(stored); // The tab that had its turn before has come this far.
   const blobs = await blobsOf(id);
   const now = () => outbox.peek().find((s) => s.id === id);
@@ -51,22 +51,22 @@ async function uploadParts(id: string) {
       const blob = await readable(blobs?.[i]);
       await step(s, i, blob, givenUp.signal, (sent, acknowledged) => {
         if (acknowledged) failures = 0;
-        report(id, { bytes: before + sent });
+        reportProgress(id, { bytes: before + sent });
       });
     } catch (error) {
-      const no = error as Refused;
+      const no = error as ApiError;
       if (!now()) break;
       if (no.code === 'not_found' && failures++ < maxRounds)
         change(s, i, { ref: undefined, round: (s.parts![i]!.round ?? 0) + 1 });
-      else if (!no.passing) refuse(s, no);
+      else if (!no.passing) markFailed(s, no);
       else {
-        report(id, { waits: true });
-        await rest(pause(failures++), givenUp.signal);
+        reportProgress(id, { waits: true });
+        await rest(retryDelay(failures++), givenUp.signal);
       }
     }
   }
   stop();
-  report(id, undefined);
+  reportProgress(id, undefined);
 }
 
 /** An upload that has expired is begun anew, but not for ever. */
@@ -81,35 +81,35 @@ async function readable(blob?: Blob): Promise<Blob> {
       .catch(() => undefined)
   )
     return blob!;
-  throw new Refused('invalid', say.lost);
+  throw new ApiError('invalid', strings.lost);
 }
 
-type Moved = (sent: number, acknowledged?: boolean) => void;
+type ProgressCallback = (sent: number, acknowledged?: boolean) => void;
 
 /** step begins the upload of a part, or else brings it to its end. */
-async function step(s: Sending, i: number, blob: Blob, signal: AbortSignal, moved: Moved) {
+async function step(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, moved: ProgressCallback) {
   const { as, ref, name, mime, bytes, original, round = 0 } = s.parts![i]!;
   if (!ref)
     return change(s, i, {
       ref: (await call('Files.Begin', { request_id: `${s.id} ${i} ${round}`, name, mime, bytes, original })).ref,
     });
   await transfer(ref, blob, signal, moved);
-  const { content } = (s as Sending<'Messages.Send'>).request;
-  if (!original && !mime.startsWith('video/') && !content?.image?.once) keep({ ref }, '', blob); // It need not come back from the server.
+  const { content } = (s as OutboxItem<'Messages.Send'>).request;
+  if (!original && !mime.startsWith('video/') && !content?.image?.once) cacheFile({ ref }, '', blob); // It need not come back from the server.
   change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
 }
 
-const change = (s: Sending, i: number, how: Partial<Part>) =>
+const change = (s: OutboxItem, i: number, how: Partial<PendingFile>) =>
   replace({ ...s, parts: s.parts!.with(i, { ...s.parts![i]!, ...how }) });
 
 /** transfer goes on where the server is. It gets no endpoint: tus would begin anew after any refusal, also after an expired token. */
-function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: Moved): Promise<void> {
+function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressCallback): Promise<void> {
   const ended = new AbortController();
   let timer = 0;
   return new Promise<void>((resolve, reject) => {
     const end = () => {
       void upload.abort();
-      reject(new Refused('lost', ''));
+      reject(new ApiError('lost', ''));
     };
     const watch = () => {
       clearTimeout(timer);
@@ -144,15 +144,15 @@ function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: Moved): P
 /** passing are the statuses below 500 after which it helps to ask for the offset and go on. 0 is no answer. */
 const passing = [0, 401, 408, 409, 423, 429, 460];
 
-async function why({ originalResponse: answer }: DetailedError): Promise<Refused> {
+async function why({ originalResponse: answer }: DetailedError): Promise<ApiError> {
   const status = answer?.getStatus() ?? 0;
-  if (status === 401 && renews()) await freshToken().catch(() => {}); // The next try finds out.
-  if (status >= 500 || passing.includes(status)) return new Refused('lost', '');
-  if (status === 404 || status === 410) return new Refused('not_found', say.lost);
+  if (status === 401 && canRefreshToken()) await freshToken().catch(() => {}); // The next try finds out.
+  if (status >= 500 || passing.includes(status)) return new ApiError('lost', '');
+  if (status === 404 || status === 410) return new ApiError('not_found', strings.lost);
   try {
-    return await refusalOf('invalid', (JSON.parse(answer!.getBody()) as { detail: string }).detail);
+    return await toApiError('invalid', (JSON.parse(answer!.getBody()) as { detail: string }).detail);
   } catch {
-    return new Refused('invalid', say.refusedUpload(status)); // A proxy has answered, or it was a request without a body.
+    return new ApiError('invalid', strings.refusedUpload(status)); // A proxy has answered, or it was a request without a body.
   }
 }
 
@@ -160,8 +160,8 @@ async function why({ originalResponse: answer }: DetailedError): Promise<Refused
 function rest(ms: number, signal: AbortSignal): Promise<void> {
   let stop = () => {};
   return new Promise<void>((resolve) => {
-    let was = open.peek();
-    stop = open.subscribe((is) => {
+    let was = connected.peek();
+    stop = connected.subscribe((is) => {
       if (is && !was) resolve();
       was = is;
     });

@@ -1,22 +1,22 @@
-// Plays a film by a link, in ranges. When the link is refused or the connection breaks, it gets another
+// Plays a video by a link, in ranges. When the link is refused or the connection breaks, it gets another
 // one and goes on where it was.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { FilePlace } from '../api/types.gen.ts';
 import { t } from '../i18n/index.ts';
-import { isFinal, linkTo, pause, troubleOf, type Trouble } from './fetch.ts';
-import { alone, Troubled } from './common.tsx';
-import { say } from './strings.ts';
+import { isFinal, signedUrl, retryDelay, toFileError, type FileError } from './fetch.ts';
+import { pauseOthers, FileErrorLabel } from './common.tsx';
+import { strings } from './strings.ts';
 
-/** A film that waits for bytes and has got none for so many ms has lost its connection. */
+/** A video that waits for bytes and has got none for so many ms has lost its connection. */
 const stalled = 5000;
 /** If it fails so often at one position although the server sends bytes, the browser cannot play it. */
 const hopeless = 3;
 
-export function Film({ place, poster }: { place: FilePlace; poster?: string }) {
+export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: string }) {
   const video = useRef<HTMLVideoElement>(null);
-  const trouble = useSignal<Trouble | undefined>(undefined);
+  const trouble = useSignal<FileError | undefined>(undefined);
   useEffect(
     () =>
       play(video.current!, place, (why) => {
@@ -34,17 +34,17 @@ export function Film({ place, poster }: { place: FilePlace; poster?: string }) {
         poster={poster}
         aria-label={t.video}
         controlsList="nodownload"
-        onPlay={(e) => alone(e.currentTarget)}
+        onPlay={(e) => pauseOthers(e.currentTarget)}
       />
       <span role="status">
-        {why === 'failed' ? <span class="trouble">{say.reconnecting}</span> : why && <Troubled trouble={why} />}
+        {why === 'failed' ? <span class="trouble">{strings.reconnecting}</span> : why && <FileErrorLabel trouble={why} />}
       </span>
     </>
   );
 }
 
 /** play goes on until the returned function is called. */
-function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) => void): () => void {
+function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
   const stop = new AbortController();
   const on = (types: string, act: () => void) => {
     for (const type of types.split(' ')) video.addEventListener(type, act, { signal: stop.signal });
@@ -61,7 +61,7 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) =
   async function load() {
     if (video.readyState) at = video.currentTime;
     try {
-      const link = await linkTo(place);
+      const link = await signedUrl(place);
       if (stop.signal.aborted) return;
       if (
         video.error &&
@@ -74,15 +74,15 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: Trouble) =
       video.currentTime = at;
     } catch (error) {
       if (stop.signal.aborted) return;
-      tell(troubleOf(error));
-      if (isFinal(troubleOf(error))) unload();
-      else after(pause(failures++));
+      tell(toFileError(error));
+      if (isFinal(toFileError(error))) unload();
+      else after(retryDelay(failures++));
     }
   }
   on('play pause', () => {
     if (!video.error) playing = !video.paused;
   });
-  on('error', () => after(pause(failures++) / 2));
+  on('error', () => after(retryDelay(failures++) / 2));
   on('waiting seeking loadstart progress', () => {
     if (video.readyState < video.HAVE_FUTURE_DATA && !video.error && video.src) after(stalled);
   });

@@ -1,26 +1,26 @@
-// A picture or a film on the whole screen, from where the person goes through the others of the conversation.
+// An image or a video on the whole screen, from where the person goes through the others of the conversation.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { closeSheet, cover, openSheet } from '../ui/sheet.tsx';
-import { go, toChat } from '../route.ts';
+import { closeSheet, showModal, openSheet } from '../ui/sheet.tsx';
+import { navigate, toChat } from '../route.ts';
 import type { Message } from '../store/log.ts';
 import { dialog, nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
-import { moment, t } from '../i18n/index.ts';
+import { onEvent } from '../store/sync.ts';
+import { formatDateTime, t } from '../i18n/index.ts';
 import { captionOf } from './content.ts';
-import { download, fetchFile, isFinal, troubleOf, useFile, whenGone, type Trouble } from './fetch.ts';
-import { Film } from './video.tsx';
-import { noteEnd } from './view-once.ts';
-import { Troubled, useAddress, useBlur } from './common.tsx';
+import { download, fetchFile, isFinal, toFileError, useFile, onFileGone, type FileError } from './fetch.ts';
+import { VideoPlayer } from './video.tsx';
+import { saveExpiry } from './view-once.ts';
+import { FileErrorLabel, useObjectUrl, useBlur } from './common.tsx';
 import { earlier, later, slidesOf, type Slide } from './slides.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 import { useZoom } from './zoom.ts';
 
 export const view = (conversation: number, message: Message, index: number) =>
@@ -31,16 +31,16 @@ export const view = (conversation: number, message: Message, index: number) =>
     />
   ));
 
-/** Among are pictures that are not in messages, such as those of an album, with what can be done about each. */
-interface Among {
+/** SlideSource are images that are not in messages, such as those of an album, with what can be done about each. */
+interface SlideSource {
   all: () => Promise<Slide[]>;
   below: (slide: Slide) => ComponentChildren;
 }
 
-export const viewAmong = (conversation: number, first: Slide, among: Among) =>
+export const viewSlides = (conversation: number, first: Slide, among: SlideSource) =>
   openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
 
-/** viewOnce shows a picture that the person has just opened. */
+/** viewOnce shows an image that the person has just opened. */
 export const viewOnce = (conversation: number, message: Message) =>
   openSheet(() => (
     <Viewer
@@ -56,7 +56,7 @@ const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boo
   seq: message.seq,
 });
 
-/** fileName is what a picture or a film is saved as. Only its sender knows what it was called. */
+/** fileName is what an image or a video is saved as. Only its sender knows what it was called. */
 function fileName({ message: { at }, index, item }: Slide): string {
   const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000)
     .toISOString()
@@ -68,7 +68,7 @@ function fileName({ message: { at }, index, item }: Slide): string {
 }
 
 /** useSlides has the neighbours of the one that is shown before the person asks for them. */
-function useSlides(conversation: number, first: Slide, alone: boolean, among?: Among) {
+function useSlides(conversation: number, first: Slide, alone: boolean, among?: SlideSource) {
   const slides = useSignal(alone ? [first] : slidesOf(first.message));
   const shown = useSignal(first);
   const at = slides.value.findIndex((s) => s.message.seq === shown.value.message.seq && s.index === shown.value.index);
@@ -76,7 +76,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
     [0, earlier],
     [slides.value.length - 1, later],
   ] as const) {
-    const seq = !alone && at === edge && open.value ? shown.value.message.seq : 0;
+    const seq = !alone && at === edge && connected.value ? shown.value.message.seq : 0;
     useEffect(() => {
       if (!seq) return;
       ask(conversation, seq).then(
@@ -97,15 +97,15 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
     const ask = () =>
       among.all().then(
         (all) => (all.some((s) => s.index === shown.value.index) ? (slides.value = all) : leave()),
-        (no: Refused) => no.passing || leave(),
+        (no: ApiError) => no.passing || leave(),
       );
-    const stop = hear((e) => {
+    const stop = onEvent((e) => {
       if (
         e.conversation === conversation &&
         (e.type === 'AccessChanged' ||
           ((e.type === 'AlbumChanged' || e.type === 'PostChanged') && e.body.seq === first.message.seq))
       )
-        paced(ask);
+        throttled(ask);
     });
     void ask();
     return () => {
@@ -115,7 +115,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: A
   }, []);
   useEffect(
     () =>
-      whenGone((gone) => {
+      onFileGone((gone) => {
         if (gone(placeOf(conversation, shown.value))) closeSheet();
         slides.value = slides.value.filter((s) => !gone(placeOf(conversation, s)));
       }),
@@ -133,11 +133,11 @@ function Viewer({
   conversation: number;
   first: Slide;
   once?: boolean;
-  among?: Among;
+  among?: SlideSource;
 }) {
   const box = useRef<HTMLDialogElement>(null);
   const { shown, before, after } = useSlides(conversation, first, once || Boolean(among), among);
-  const unsaved = useSignal<Trouble | undefined>(undefined);
+  const unsaved = useSignal<FileError | undefined>(undefined);
   const show = (next?: Slide) => {
     if (next) {
       shown.value = next;
@@ -149,7 +149,7 @@ function Viewer({
   const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
   const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // A slip of the finger must not end the only look.
   useLayoutEffect(() => {
-    const uncover = cover(box.current!);
+    const uncover = showModal(box.current!);
     box.current!.focus();
     return uncover;
   }, []);
@@ -186,32 +186,32 @@ function Viewer({
             {among ? nameOf(person(message.by!)) : d && authorOf(d, message)}
           </b>
           <span class="small cut">
-            {unsaved.value ? say.troubles[unsaved.value] : once ? say.once : moment(message.at)}
+            {unsaved.value ? strings.troubles[unsaved.value] : once ? strings.once : formatDateTime(message.at)}
           </span>
         </span>
         {item.image && (
           <>
-            <Tool icon="minus" name={say.zoomOut} act={() => zoom.by(1 / 1.5)} />
-            <Tool icon="plus" name={say.zoomIn} act={() => zoom.by(1.5)} />
+            <Tool icon="minus" name={strings.zoomOut} act={() => zoom.by(1 / 1.5)} />
+            <Tool icon="plus" name={strings.zoomIn} act={() => zoom.by(1.5)} />
           </>
         )}
         {!once && !among && (
           <Tool
             icon="chats"
-            name={say.toMessage}
+            name={strings.toMessage}
             act={() => {
               closeSheet();
-              go(toChat(conversation, message.seq));
+              navigate(toChat(conversation, message.seq));
             }}
           />
         )}
         {saves && (
           <Tool
             icon="take"
-            name={say.download}
+            name={strings.download}
             act={() =>
               download(place, fileName(shown.value)).catch((no) => {
-                unsaved.value = troubleOf(no);
+                unsaved.value = toFileError(no);
               })
             }
           />
@@ -220,9 +220,9 @@ function Viewer({
       </div>
       <div class={zoom.scale > 1 ? 'stage near' : 'stage'} style={zoom.style} {...zoom.on}>
         {once ? (
-          <Fleeting place={place} />
+          <ViewOnceSlide place={place} />
         ) : (
-          <Shown
+          <SlideView
             key={`${message.seq} ${shown.value.index}`}
             conversation={conversation}
             slide={shown.value}
@@ -230,9 +230,9 @@ function Viewer({
           />
         )}
       </div>
-      {before && <Tool icon="back" name={say.previous} act={() => show(before)} />}
-      {after && <Tool icon="next" name={say.next} act={() => show(after)} />}
-      {[before, after].map((s, i) => s && <Ahead key={i} place={placeOf(conversation, s, true)} />)}
+      {before && <Tool icon="back" name={strings.previous} act={() => show(before)} />}
+      {after && <Tool icon="next" name={strings.next} act={() => show(after)} />}
+      {[before, after].map((s, i) => s && <Preload key={i} place={placeOf(conversation, s, true)} />)}
       {caption && (
         <p class="caption" dir="auto" tabIndex={0}>
           {caption}
@@ -249,16 +249,16 @@ const Tool = ({ icon, name, act }: { icon: IconName; name: string; act: () => vo
   </button>
 );
 
-/** Ahead fetches a picture that may be the next. */
-const Ahead = ({ place }: { place: FilePlace }) => {
+/** Preload fetches an image that may be the next. */
+const Preload = ({ place }: { place: FilePlace }) => {
   useFile(place, 'medium');
   return null;
 };
 
-/** The larger thumbnail has so many px. A screen that shows much more gets the picture itself. */
+/** The larger thumbnail has so many px. A screen that shows much more gets the image itself. */
 const medium = 1280;
 
-function Shown({ conversation, slide, near }: { conversation: number; slide: Slide; near: boolean }) {
+function SlideView({ conversation, slide, near }: { conversation: number; slide: Slide; near: boolean }) {
   const { image, video } = slide.item;
   const { width = 1, height = 1, media } = image ?? {};
   const side = Math.min(1, innerWidth / width, innerHeight / height) * Math.max(width, height) * devicePixelRatio;
@@ -269,7 +269,7 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
     image && thumbnail.url && (near || side > 1.25 * medium || media?.mime === 'image/gif') ? '' : undefined,
   );
   const blur = useBlur(image?.blur);
-  if (video) return <Film place={placeOf(conversation, slide)} poster={thumbnail.url} />;
+  if (video) return <VideoPlayer place={placeOf(conversation, slide)} poster={thumbnail.url} />;
   const { trouble } = thumbnail;
   return (
     <>
@@ -287,7 +287,7 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
       <span role="status">
         {trouble && (!thumbnail.url || trouble !== 'failed') && (
           <button disabled={isFinal(trouble)} onClick={thumbnail.again}>
-            <Troubled trouble={trouble} />
+            <FileErrorLabel trouble={trouble} />
           </button>
         )}
       </span>
@@ -295,35 +295,35 @@ function Shown({ conversation, slide, near }: { conversation: number; slide: Sli
   );
 }
 
-/** Fleeting has a picture that opens once for as long as it is on the screen, and in no cache. The server gives it for a minute, which on a slow line is too short for the whole file. */
-function Fleeting({ place }: { place: FilePlace }) {
+/** ViewOnceSlide has an image that opens once for as long as it is on the screen, and in no cache. The server gives it for a minute, which on a slow line is too short for the whole file. */
+function ViewOnceSlide({ place }: { place: FilePlace }) {
   const blob = useSignal<Blob | undefined>(undefined);
-  const trouble = useSignal<Trouble | undefined>(undefined);
+  const trouble = useSignal<FileError | undefined>(undefined);
   useEffect(() => {
     const stop = new AbortController();
     const get = () =>
       fetchFile(place, 'medium', stop.signal).then(
         (b) => {
           blob.value = b;
-          noteEnd(place, 0);
+          saveExpiry(place, 0);
         },
         (no) => {
-          trouble.value = troubleOf(no);
-          if (isFinal(trouble.value)) noteEnd(place, 0);
+          trouble.value = toFileError(no);
+          if (isFinal(trouble.value)) saveExpiry(place, 0);
           else if (!stop.signal.aborted) setTimeout(get, 1000);
         },
       );
     void get();
     return () => stop.abort();
   }, []);
-  const src = useAddress(blob.value);
+  const src = useObjectUrl(blob.value);
   const says = !trouble.value
-    ? say.loading
+    ? strings.loading
     : isFinal(trouble.value)
-      ? say.opened
+      ? strings.opened
       : trouble.value === 'failed'
-        ? say.reconnecting
-        : say.troubles[trouble.value];
+        ? strings.reconnecting
+        : strings.troubles[trouble.value];
   return src ? (
     <img src={src} alt={t.photo} draggable={false} />
   ) : (

@@ -5,50 +5,50 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { Icon } from '../ui/icons.tsx';
 import { uploading } from '../store/outbox.ts';
-import { number, t } from '../i18n/index.ts';
-import { Line } from './document.tsx';
+import { formatNumber, t } from '../i18n/index.ts';
+import { FileRow } from './document.tsx';
 import { download, isFinal, useFile } from './fetch.ts';
-import type { Carrier } from './frame.tsx';
-import { alone, decoded, length, Ring, troubleIcons } from './common.tsx';
+import type { AttachmentProps } from './frame.tsx';
+import { pauseOthers, decodeBase64, formatPlayTime, ProgressRing, errorIcons } from './common.tsx';
 import { resampled } from './waveform.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const bars = 44;
 const speeds = [1, 1.5, 2];
 /** speed is the same for all messages of a visit. */
 const speed = signal(1);
 
-export function Voice({ content: { voice = {} }, conversation, message, sending, stop }: Carrier & { stop?: boolean }) {
+export function Voice({ content: { voice = {} }, conversation, message, sending, stop }: AttachmentProps & { stop?: boolean }) {
   const place = message && { ref: voice.media?.ref, conversation_id: conversation, seq: message.seq };
   const wanted = useSignal(false);
   const { url, trouble, again } = useFile(place, wanted.value ? '' : undefined);
   const { at, broken, seek } = usePlayer(url, wanted);
-  const levels = useMemo(() => resampled([...decoded(voice.waveform)], bars), [voice.waveform]);
+  const levels = useMemo(() => resampled([...decodeBase64(voice.waveform)], bars), [voice.waveform]);
   const whole = voice.duration_ms ?? 0;
   const tabIndex = stop ? 0 : -1;
   if (broken)
-    return <Line icon="take" name={t.voice} says={say.download} stop={stop} act={() => void download(place!)} />;
+    return <FileRow icon="take" name={t.voice} says={strings.download} stop={stop} act={() => void download(place!)} />;
   if (trouble && !url)
     return (
-      <Line
-        icon={troubleIcons[trouble]}
+      <FileRow
+        icon={errorIcons[trouble]}
         name={t.voice}
-        says={say.troubles[trouble]}
+        says={strings.troubles[trouble]}
         stop={stop}
         act={isFinal(trouble) ? undefined : again}
       />
     );
-  const times = `${number(speed.value)}×`;
+  const times = `${formatNumber(speed.value)}×`;
   return (
-    <div class="line voice" role="group" aria-label={`${t.voice}, ${length(whole)}`}>
+    <div class="line voice" role="group" aria-label={`${t.voice}, ${formatPlayTime(whole)}`}>
       {sending && uploading(sending) && !sending.refused ? (
-        <Ring sending={sending} />
+        <ProgressRing sending={sending} />
       ) : (
         <button
           class="sign"
           tabIndex={tabIndex}
           disabled={!message}
-          aria-label={wanted.value ? say.pause : say.play}
+          aria-label={wanted.value ? strings.pause : strings.play}
           onClick={() => {
             wanted.value = !wanted.value;
           }}
@@ -57,12 +57,12 @@ export function Voice({ content: { voice = {} }, conversation, message, sending,
         </button>
       )}
       <span class="says num">
-        {length(wanted.value || at ? at : whole)}
+        {formatPlayTime(wanted.value || at ? at : whole)}
         {(wanted.value || at > 0) && (
           <button
             class="speed"
             tabIndex={tabIndex}
-            aria-label={say.speed(times)}
+            aria-label={strings.speed(times)}
             onClick={() => {
               speed.value = speeds[speeds.indexOf(speed.value) + 1] ?? 1;
             }}
@@ -82,8 +82,8 @@ export function Voice({ content: { voice = {} }, conversation, message, sending,
           max={whole}
           step="any"
           value={at}
-          aria-label={say.position}
-          aria-valuetext={say.partOf(length(at), length(whole))}
+          aria-label={strings.position}
+          aria-valuetext={strings.partOf(formatPlayTime(at), formatPlayTime(whole))}
           onInput={(e) => seek(e.currentTarget.valueAsNumber)}
         />
       </span>
@@ -120,7 +120,7 @@ function usePlayer(url: string | undefined, wanted: { value: boolean }) {
         broken.value = true;
       },
     });
-    alone(sound);
+    pauseOthers(sound);
     sound.play().catch(() => {
       if (audio.current === sound) wanted.value = false;
     }); // A browser may want another click.

@@ -1,4 +1,4 @@
-// Fingers, the mouse and the wheel on a picture: they move and enlarge it, or go to the next one.
+// Fingers, the mouse and the wheel on an image: they move and enlarge it, or go to the next one.
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
@@ -7,7 +7,7 @@ const most = 8;
 /** A finger has swiped when it has gone so many px. */
 const swipe = 60;
 
-const whole = { scale: 1, x: 0, y: 0 }; // x and y: from the middle of the stage to the middle of the picture, in px.
+const whole = { scale: 1, x: 0, y: 0 }; // x and y: from the middle of the stage to the middle of the image, in px.
 
 /** useZoom returns what to put on the stage. swiped gets -1 or 1 for the sides, and 0 for up and down. */
 export function useZoom(swiped: (way: number) => void) {
@@ -15,17 +15,17 @@ export function useZoom(swiped: (way: number) => void) {
   const stage = useRef<HTMLDivElement>(null);
   const fingers = useRef(new Map<number, { x: number; y: number }>()).current;
   const moved = useRef(false);
-  /** put keeps an enlarged picture from leaving the stage. */
+  /** put keeps an enlarged image from leaving the stage. */
   const put = ({ scale, x, y }: typeof whole) => {
-    const picture = stage.current!.firstElementChild as HTMLElement;
+    const image = stage.current!.firstElementChild as HTMLElement;
     const within = (n: number, size: number, room: number) => {
       const free = Math.max(0, size * scale - room) / 2;
       return Math.max(-free, Math.min(n, free));
     };
     now.value = {
       scale,
-      x: within(x, picture.offsetWidth, stage.current!.clientWidth),
-      y: within(y, picture.offsetHeight, stage.current!.clientHeight),
+      x: within(x, image.offsetWidth, stage.current!.clientWidth),
+      y: within(y, image.offsetHeight, stage.current!.clientHeight),
     };
   };
   /** by enlarges around a point of the window, which stays where it is. */

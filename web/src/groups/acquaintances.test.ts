@@ -6,14 +6,14 @@ vi.mock('../api/socket.ts', () => ({
     members: members[r.conversation_id]!.map((user_id) => ({ user_id })),
   }),
 }));
-const post = vi.fn(async (_: string, r: { user_ids: string[] }) => ({
+const enqueue = vi.fn(async (_: string, r: { user_ids: string[] }) => ({
   refused: r.user_ids.filter((id) => id === 'eve'),
 }));
 vi.mock('../store/outbox.ts', () => ({
-  post: (method: string, request: { user_ids: string[] }) => post(method, request),
+  enqueue: (method: string, request: { user_ids: string[] }) => enqueue(method, request),
 }));
 
-const { acquaintances, inCommon, invite, meetPeople } = await import('./acquaintances.ts');
+const { acquaintances, commonGroups, invite, loadAcquaintances } = await import('./acquaintances.ts');
 const { dialogs, me } = await import('../store/state.ts');
 
 me.value = 'ann';
@@ -23,16 +23,16 @@ dialogs.value = new Map([
   [8, { conversation_id: 8, joined_at: 1, info: { type: 'GROUP', members: 3 } }],
   [9, { conversation_id: 9, info: { type: 'CHANNEL', members: 3 } }],
 ]);
-await meetPeople();
+await loadAcquaintances();
 
 test('one knows the people of directs and groups, but oneself is none of them', () => {
   expect(acquaintances.value).toEqual(['bob', 'cat', 'dan']);
-  expect(inCommon('bob').map((d) => d.conversation_id)).toEqual([7, 8]);
+  expect(commonGroups('bob').map((d) => d.conversation_id)).toEqual([7, 8]);
 });
 
 test('people are invited from where one knows them, and who is not there yet is returned', async () => {
   expect(await invite(7, ['bob', 'dan', 'eve'])).toEqual({ invited: [], refused: ['eve'] });
-  expect(post.mock.calls.map(([, r]) => r)).toEqual([
+  expect(enqueue.mock.calls.map(([, r]) => r)).toEqual([
     { conversation_id: 7, user_ids: ['bob', 'eve'] },
     { conversation_id: 7, user_ids: ['dan'], via: 8 },
   ]);

@@ -4,8 +4,8 @@
 import { computed, signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { everyPage } from '../store/resource.ts';
-import { post } from '../store/outbox.ts';
+import { fetchAllPages } from '../store/resource.ts';
+import { enqueue } from '../store/outbox.ts';
 import { chats, dialogs, me } from '../store/state.ts';
 
 /** So many of the latest groups are looked at, if they have no more members than one page. */
@@ -19,8 +19,8 @@ const offered = 300;
 const groups = signal<ReadonlyMap<string, readonly number[]>>(new Map());
 const asked = new Set<number>();
 
-/** meetPeople finds out who is in the latest groups. */
-export async function meetPeople() {
+/** loadAcquaintances finds out who is in the latest groups. */
+export async function loadAcquaintances() {
   const some = chats.value.filter((d) => d.info?.type === 'GROUP' && (d.info.members ?? 0) <= page).slice(0, latest);
   await Promise.allSettled(some.map(meetIn)); // What fails is asked again next time.
 }
@@ -28,14 +28,14 @@ export async function meetPeople() {
 /** sharedGroup looks through all groups that make people acquaintances, until it finds somebody. */
 export async function sharedGroup(user: string): Promise<number | undefined> {
   for (const d of dialogs.value.values()) {
-    if (!inCommon(user).length && d.info?.type === 'GROUP' && !d.info.large) await meetIn(d);
+    if (!commonGroups(user).length && d.info?.type === 'GROUP' && !d.info.large) await meetIn(d);
   }
-  return inCommon(user)[0]?.conversation_id;
+  return commonGroups(user)[0]?.conversation_id;
 }
 
 async function meetIn({ conversation_id = 0 }: Dialog) {
   if (asked.has(conversation_id)) return;
-  const members = await everyPage((cursor) =>
+  const members = await fetchAllPages((cursor) =>
     call('Groups.Members', { conversation_id, cursor, limit: page }).then((r) => ({ ...r, items: r.members ?? [] })),
   );
   asked.add(conversation_id);
@@ -51,26 +51,26 @@ export const acquaintances = computed(() => {
   return [...known].filter((id) => !isAssistant(id)).slice(0, offered);
 });
 
-/** inCommon are the groups in which somebody else is, too. Those of tribes come last: in an open tribe they make nobody an acquaintance. */
-export const inCommon = (user: string): Dialog[] =>
+/** commonGroups are the groups in which somebody else is, too. Those of tribes come last: in an open tribe they make nobody an acquaintance. */
+export const commonGroups = (user: string): Dialog[] =>
   (groups.value.get(user) ?? [])
     .flatMap((id) => dialogs.value.get(id) ?? [])
     .sort((a, b) => Math.sign(a.info?.parent_id ?? 0) - Math.sign(b.info?.parent_id ?? 0));
 
-/** Absent are those who are not in a group or channel yet: they decide themselves, or may not come. */
-export interface Absent {
+/** InviteResult are those who are not in a group or channel yet: they decide themselves, or may not come. */
+export interface InviteResult {
   invited: readonly string[];
   refused: readonly string[];
 }
 
 /** invite brings people into a group or channel, and returns who is not there yet. */
-export async function invite(conversation_id: number, users: readonly string[]): Promise<Absent> {
+export async function invite(conversation_id: number, users: readonly string[]): Promise<InviteResult> {
   const directs = new Set([...dialogs.value.values()].map((d) => d.peer));
   const from = (user: string) =>
-    directs.has(user) ? 0 : (inCommon(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
+    directs.has(user) ? 0 : (commonGroups(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
   const ways = [...new Set(users.map(from))];
   const replies = ways.map((via) =>
-    post('Groups.Invite', { conversation_id, user_ids: users.filter((u) => from(u) === via), ...(via && { via }) }),
+    enqueue('Groups.Invite', { conversation_id, user_ids: users.filter((u) => from(u) === via), ...(via && { via }) }),
   );
   const answers = await Promise.all(replies);
   return { invited: answers.flatMap((r) => r.invited ?? []), refused: answers.flatMap((r) => r.refused ?? []) };

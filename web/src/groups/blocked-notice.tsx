@@ -2,13 +2,13 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
 import { blocked } from '../people/blocked.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
-import { list, t } from '../i18n/all.ts';
+import { onEvent } from '../store/sync.ts';
+import { formatList, t } from '../i18n/all.ts';
 
 /** Each question about members names ten people. Of somebody who has blocked very many, only the latest are looked for. */
 const [atOnce, most] = [10, 100];
@@ -22,12 +22,12 @@ async function membersAmong(conversation_id: number, ids: string[]) {
   return here.map((m) => m.user_id!);
 }
 
-export function Unwanted({ dialog: d }: { dialog: Dialog }) {
+export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
   const asked = useSignal<readonly string[]>([]);
   const moved = useSignal(new Map<string, boolean>()); // Who has come or gone since they were asked for.
   const all = blocked.value.map((b) => b.user_id!);
   useEffect(() => {
-    if (!open.value) return;
+    if (!connected.value) return;
     let current = true;
     moved.value = new Map();
     membersAmong(d.conversation_id!, all.slice(0, most)).then(
@@ -36,7 +36,7 @@ export function Unwanted({ dialog: d }: { dialog: Dialog }) {
       },
       () => {},
     ); // The next connection asks again.
-    const stop = hear((event) => {
+    const stop = onEvent((event) => {
       if (event.conversation !== d.conversation_id) return;
       const note = (id = '', here = true) => {
         if (all.includes(id)) moved.value = new Map(moved.value).set(id, here);
@@ -49,14 +49,14 @@ export function Unwanted({ dialog: d }: { dialog: Dialog }) {
       current = false;
       stop();
     };
-  }, [d.conversation_id, open.value, all.join()]);
+  }, [d.conversation_id, connected.value, all.join()]);
   const ids = all.filter((id) => moved.value.get(id) ?? asked.value.includes(id));
   if (!ids.length) return null;
   return (
     <p class="kept small" role="status">
       <Icon name="warn" small />
       {t.blockedHere(
-        list(
+        formatList(
           ids.slice(0, 3).map((id) => nameOf(person(id))),
           'unit',
         ),

@@ -2,15 +2,15 @@
 
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace } from '../ui/avatar.tsx';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/all.ts';
-import { inCommon, meetPeople } from './acquaintances.ts';
-import { howMany } from './presence.ts';
+import { commonGroups, loadAcquaintances } from './acquaintances.ts';
+import { memberCountLabel } from './presence.ts';
 
-export function InCommon({ user }: { user: string }) {
-  useEffect(() => void meetPeople(), [user]);
-  const groups = inCommon(user).filter((g) => !g.settings?.hidden);
+export function CommonGroups({ user }: { user: string }) {
+  useEffect(() => void loadAcquaintances(), [user]);
+  const groups = commonGroups(user).filter((g) => !g.settings?.hidden);
   if (!groups.length) return null;
   return (
     <>
@@ -19,11 +19,11 @@ export function InCommon({ user }: { user: string }) {
         {groups.map((g) => (
           <li key={g.conversation_id}>
             <a href={toChat(g.conversation_id!)}>
-              <ChatFace dialog={g} size={36} />
+              <ChatAvatar dialog={g} size={36} />
               <b class="grow cut" dir="auto">
                 {titleOf(g)}
               </b>
-              <span class="small soft">{howMany(g)}</span>
+              <span class="small soft">{memberCountLabel(g)}</span>
             </a>
           </li>
         ))}

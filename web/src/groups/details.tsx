@@ -5,36 +5,36 @@ import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Choice, Rows } from '../ui/rows.tsx';
+import { Select, Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { useAutoDelete } from '../messages/autodelete.ts';
-import { offered } from '../nearby/state.ts';
-import { Portrait as Somebody } from '../profiles/person.tsx';
-import { useFollowed } from '../profiles/presence.ts';
-import { Own } from '../people/followers.tsx';
-import { Ways } from '../people/actions.tsx';
-import { Quiet } from '../push/mute.tsx';
+import { nearbyEnabled } from '../nearby/state.ts';
+import { ProfileHeader as Somebody } from '../profiles/person.tsx';
+import { usePresence } from '../profiles/presence.ts';
+import { FollowerSettings } from '../people/followers.tsx';
+import { PersonActions } from '../people/actions.tsx';
+import { MuteSettings } from '../push/mute.tsx';
 import { toChat } from '../route.ts';
 import { moderates, type Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { me, person } from '../store/state.ts';
-import { visit } from '../store/sync.ts';
-import { lasting, t } from '../i18n/all.ts';
-import { InCommon } from './common-groups.tsx';
-import { editing } from './edit.tsx';
+import { trackConversation } from '../store/sync.ts';
+import { formatDuration, t } from '../i18n/all.ts';
+import { CommonGroups } from './common-groups.tsx';
+import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
 import { Leave } from './leave.tsx';
 import { Link } from './link.tsx';
 import { Modes } from './modes.tsx';
-import { Portrait } from './header.tsx';
-import { useThere } from './presence.ts';
+import { GroupHeader } from './header.tsx';
+import { useOnlineCount } from './presence.ts';
 
 export function Details({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const back = useRef<HTMLAnchorElement>(null);
   useEffect(() => back.current!.focus(), [conversation]); // Where the person was is gone.
-  useEffect(() => visit(conversation), [conversation, d.info?.large]); // What happens in a large one is told only to who looks.
+  useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // What happens in a large one is told only to who looks.
   return (
     <section class="talk" aria-label={t.about(titleOf(d))}>
       <header class="bar">
@@ -61,7 +61,7 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
 }
 
 function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
-  useFollowed([peer], d.conversation_id);
+  usePresence([peer], d.conversation_id);
   return (
     <>
       <aside class="seen">
@@ -72,19 +72,19 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
       <div class="sheet">
         <Rows>
           <Files dialog={d} />
-          <Quiet dialog={d} />
+          <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {!person(peer).gone && <Ways id={peer} />}
+          {!person(peer).gone && <PersonActions id={peer} />}
         </Rows>
-        <InCommon user={peer} />
+        <CommonGroups user={peer} />
       </div>
     </>
   );
 }
 
 function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
-  useFollowed([of], undefined);
+  usePresence([of], undefined);
   return (
     <>
       <aside class="seen">
@@ -95,10 +95,10 @@ function Page({ dialog: d, of }: { dialog: Dialog; of: string }) {
       <div class="sheet">
         <Rows>
           <Files dialog={d} />
-          <Quiet dialog={d} />
+          <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {of === me.value ? <Own /> : <Ways id={of} />}
+          {of === me.value ? <FollowerSettings /> : <PersonActions id={of} />}
         </Rows>
       </div>
     </>
@@ -109,39 +109,39 @@ function Group({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const group = useGroup(conversation);
   const joinable = group.value?.join_rule === 'OPEN';
-  useThere(d);
+  useOnlineCount(d);
   return (
     <>
       <aside class="seen">
         <div class="card">
-          <Portrait dialog={d} says={group.value?.announcement}>
+          <GroupHeader dialog={d} says={group.value?.announcement}>
             {may(d, 'change_info') && group.value && (
-              <button class="button" onClick={() => openSheet(editing(group.value!))}>
+              <button class="button" onClick={() => openSheet(editGroupSheet(group.value!))}>
                 <Icon name="write" small />
                 {t.edit}
               </button>
             )}
-          </Portrait>
+          </GroupHeader>
         </div>
       </aside>
       <div class="sheet">
         <Rows>
           <Files dialog={d} />
-          <Quiet dialog={d} />
+          <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
           {(joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
-          {group.value && (joinable || (isAdmin(d) && offered.value)) && (
+          {group.value && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
             <Lazy
               load={() => import('../nearby/group-place.tsx')}
-              what="OnMap"
+              what="GroupPlace"
               props={{ conversation, admin: isAdmin(d), joinable }}
               quiet
             />
           )}
           <Leave dialog={d} />
         </Rows>
-        <Lazy load={() => import('./member-tabs.tsx')} what="Crowd" props={{ dialog: d, group }} />
+        <Lazy load={() => import('./member-tabs.tsx')} what="MemberTabs" props={{ dialog: d, group }} />
       </div>
     </>
   );
@@ -171,13 +171,13 @@ function AutoDelete({ dialog: d }: { dialog: Dialog }) {
   if (now === undefined) return null;
   const set = (seconds: number) => {
     kept.value = seconds;
-    post('Timers.SetAutoDelete', { conversation_id, seconds }).catch(() => {
+    enqueue('Timers.SetAutoDelete', { conversation_id, seconds }).catch(() => {
       kept.value = now;
     });
   };
-  const among = [...new Set([...periods, now])].map((s) => [s, s ? t.afterTime(lasting(s)) : t.neverDeleted] as const);
+  const among = [...new Set([...periods, now])].map((s) => [s, s ? t.afterTime(formatDuration(s)) : t.neverDeleted] as const);
   return (
-    <Choice
+    <Select
       name={t.autoDelete}
       hint={t.autoDeleteSays}
       now={now}

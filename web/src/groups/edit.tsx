@@ -3,16 +3,16 @@
 import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
 
-export const editing = (group: GetGroupResponse) => () => {
+export const editGroupSheet = (group: GetGroupResponse) => () => {
   const name = useSignal(group.name ?? '');
   const says = useSignal(group.announcement ?? '');
   const save = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    void post('Groups.Change', {
+    void enqueue('Groups.Change', {
       conversation_id: group.conversation_id!,
       name: name.value.trim(),
       announcement: says.value.trim(),

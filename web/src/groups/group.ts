@@ -3,9 +3,9 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { throttled } from '../api/throttle.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 
 const changes = [
   'GroupChanged',
@@ -30,9 +30,9 @@ export function useGroup(conversation_id: number) {
         () => {},
       );
     void ask();
-    return hear((event) => {
+    return onEvent((event) => {
       if (event.type === 'Connected' || (event.conversation === conversation_id && changes.includes(event.type)))
-        paced(ask);
+        throttled(ask);
     });
   }, [conversation_id]);
   return group;

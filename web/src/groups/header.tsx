@@ -2,11 +2,11 @@
 
 import type { ComponentChildren } from 'preact';
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace } from '../ui/avatar.tsx';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { howMany } from './presence.ts';
+import { memberCountLabel } from './presence.ts';
 
-export function Portrait({
+export function GroupHeader({
   dialog: d,
   says,
   children,
@@ -17,9 +17,9 @@ export function Portrait({
 }) {
   return (
     <div class="profile">
-      <ChatFace dialog={d} size={88} />
+      <ChatAvatar dialog={d} size={88} />
       <h2 dir="auto">{titleOf(d)}</h2>
-      <p class="small soft">{howMany(d)}</p>
+      <p class="small soft">{memberCountLabel(d)}</p>
       {says && (
         <p class="bio" dir="auto">
           {says}

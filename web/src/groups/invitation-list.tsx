@@ -1,10 +1,10 @@
 // The invitations in the list of chats.
 
-import { ChatFace } from '../ui/avatar.tsx';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { route, toChat } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/all.ts';
 import { invitations } from './invitations.ts';
 import { asDialog } from './join.tsx';
 
@@ -18,14 +18,14 @@ export const Invitations = () => (
           data-item
           tabIndex={-1}
         >
-          <ChatFace dialog={asDialog(to)} />
+          <ChatAvatar dialog={asDialog(to)} />
           <span class="two">
             <span>
               {to.type === 'CHANNEL' && <Icon name="megaphone" small />}
               <b class="name cut" dir="auto">
                 {to.name || t.unnamed}
               </b>
-              <time>{brief(at)}</time>
+              <time>{formatShortTime(at)}</time>
             </span>
             <span>
               <span class="say cut" dir="auto">

@@ -1,23 +1,23 @@
 // Groups and channels to which somebody has invited the person, until they accept or decline.
 
 import type { GetGroupResponse, Invitation } from '../api/types.gen.ts';
-import { mine, type Deed } from '../store/resource.ts';
+import { userResource, type Action } from '../store/resource.ts';
 
-export interface Invited extends Invitation {
+export interface GroupInvitation extends Invitation {
   to: GetGroupResponse;
 }
 
-/** after is what is left when the person has answered. */
-export function after(invitations: readonly Invited[], { method, request }: Deed): readonly Invited[] {
+/** applyAction is what is left when the person has answered. */
+export function applyAction(invitations: readonly GroupInvitation[], { method, request }: Action): readonly GroupInvitation[] {
   if (method !== 'Groups.Join' && method !== 'Groups.Decline') return invitations;
   return invitations.filter((i) => i.conversation_id !== request.conversation_id);
 }
 
 /** invitations have the latest first. */
-export const invitations = mine<readonly Invited[]>({
+export const invitations = userResource<readonly GroupInvitation[]>({
   key: 'invitations',
   first: [],
-  after,
+  after: applyAction,
   events: ['InvitationReceived', 'InvitationEnded'],
   async ask(call) {
     const all = (await call('Groups.Invitations', {})).invitations ?? [];
@@ -27,6 +27,6 @@ export const invitations = mine<readonly Invited[]>({
         to: await call('Groups.Get', { conversation_id: i.conversation_id! }).catch(() => undefined),
       })),
     );
-    return known.filter((i): i is Invited => Boolean(i.to)).sort((a, b) => b.at! - a.at!); // Some may just have ended.
+    return known.filter((i): i is GroupInvitation => Boolean(i.to)).sort((a, b) => b.at! - a.at!); // Some may just have ended.
   },
 });

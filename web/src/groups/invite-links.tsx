@@ -4,16 +4,16 @@ import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { GetGroupResponse, InviteLinkItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Choice, Switch } from '../ui/rows.tsx';
+import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { Wait } from '../ui/skeleton.tsx';
-import { post } from '../store/outbox.ts';
+import { Skeleton } from '../ui/skeleton.tsx';
+import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { ahead, lasting, number, t } from '../i18n/all.ts';
+import { formatFutureTime, formatDuration, formatNumber, t } from '../i18n/all.ts';
 import { Copy, linkTo } from './link.tsx';
-import { after, spans } from './moderation.tsx';
+import { expiryAfter, durations } from './moderation.tsx';
 import { usePages } from './pagination.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 export function InviteLinks({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
@@ -29,13 +29,13 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
     items.value = add([link], items.value ?? []);
   };
   const revoke = (link: InviteLinkItem) => () =>
-    confirm(say.revokeAsk, say.revokeSays, say.revoke, () => {
+    confirm(strings.revokeAsk, strings.revokeSays, strings.revoke, () => {
       items.value = items.value?.filter((l) => l !== link);
-      post('Groups.RevokeLink', { conversation_id, link_id: link.link_id }).catch(() => made(link));
+      enqueue('Groups.RevokeLink', { conversation_id, link_id: link.link_id }).catch(() => made(link));
     });
   return (
     <>
-      <p class="small soft above">{say.linksSay}</p>
+      <p class="small soft above">{strings.linksSay}</p>
       <ul class="card rows entries">
         {group.rights?.includes('INVITE') && (
           <li>
@@ -47,29 +47,29 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
               <i class="face add">
                 <Icon name="plus" />
               </i>
-              {say.newLink}
+              {strings.newLink}
             </button>
           </li>
         )}
-        {!items.value && <Wait />}
+        {!items.value && <Skeleton />}
         {items.value?.map((l) => {
           const address = l.token && linkTo(conversation_id, l.token);
           const facts = [
-            l.max_uses ? say.usedOf(number(l.uses ?? 0), number(l.max_uses)) : say.used(number(l.uses ?? 0)),
-            l.until && say.until(ahead(l.until)),
-            l.needs_approval && say.needsApproval,
+            l.max_uses ? strings.usedOf(formatNumber(l.uses ?? 0), formatNumber(l.max_uses)) : strings.used(formatNumber(l.uses ?? 0)),
+            l.until && strings.until(formatFutureTime(l.until)),
+            l.needs_approval && strings.needsApproval,
             l.by !== me.value && nameOf(person(l.by!)),
           ];
           return (
             <li key={l.link_id}>
               <div class="grow">
-                <b dir="auto">{l.name || say.unnamed}</b>
+                <b dir="auto">{l.name || strings.unnamed}</b>
                 <p class="small soft">{facts.filter(Boolean).join(' · ')}</p>
                 {address && <p class="small link">{address}</p>}
                 <p class="buttons">
                   {address && <Copy text={address} />}
                   <button class="button little" aria-haspopup="dialog" onClick={revoke(l)}>
-                    {say.revoke}
+                    {strings.revoke}
                     <span class="sr"> {l.name}</span>
                   </button>
                 </p>
@@ -91,16 +91,16 @@ function NewLink({
   made: (link: InviteLinkItem) => void;
 }) {
   const name = useSignal('');
-  const seconds = useSignal(spans[2]!);
+  const seconds = useSignal(durations[2]!);
   const most = useSignal(0);
   const approved = useSignal(false);
   const create = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    post('Groups.CreateLink', {
+    enqueue('Groups.CreateLink', {
       conversation_id,
       name: name.value.trim(),
-      until: after(seconds.value),
+      until: expiryAfter(seconds.value),
       max_uses: approved.value ? 0 : most.value,
       needs_approval: approved.value,
     }).then(
@@ -109,14 +109,14 @@ function NewLink({
     );
   };
   return (
-    <Sheet title={say.newLink}>
+    <Sheet title={strings.newLink}>
       <form class="form scroll" onSubmit={create}>
         <label class="field">
           <input
             autofocus
             maxLength={32}
-            placeholder={say.linkName}
-            aria-label={say.linkName}
+            placeholder={strings.linkName}
+            aria-label={strings.linkName}
             dir="auto"
             value={name.value}
             onInput={(e) => {
@@ -125,26 +125,26 @@ function NewLink({
           />
         </label>
         <ul class="rows">
-          <Choice
-            name={say.expires}
+          <Select
+            name={strings.expires}
             now={seconds.value}
-            among={[...spans.map((s) => [s, lasting(s)] as const), [0, say.never]]}
+            among={[...durations.map((s) => [s, formatDuration(s)] as const), [0, strings.never]]}
             set={(to) => {
               seconds.value = to;
             }}
           />
           <Switch
-            name={say.needsApproval}
+            name={strings.needsApproval}
             on={approved.value}
             set={(on) => {
               approved.value = on;
             }}
           />
           {!approved.value && (
-            <Choice
-              name={say.people}
+            <Select
+              name={strings.people}
               now={most.value}
-              among={[1, 10, 100, 1000, 0].map((n) => [n, n ? number(n) : say.anyNumber])}
+              among={[1, 10, 100, 1000, 0].map((n) => [n, n ? formatNumber(n) : strings.anyNumber])}
               set={(to) => {
                 most.value = to;
               }}

@@ -2,35 +2,35 @@
 
 import { openSheet, closeSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { list, t } from '../i18n/all.ts';
-import { invite, type Absent } from './acquaintances.ts';
+import { formatList, t } from '../i18n/all.ts';
+import { invite, type InviteResult } from './acquaintances.ts';
 import { Link } from './link.tsx';
-import { picking } from './people-picker.tsx';
+import { peoplePickerSheet } from './people-picker.tsx';
 
-/** inviteTo returns the sheet in which they are chosen. */
-export const inviteTo = (conversation: number, there: readonly string[], open: boolean) =>
-  picking({
+/** inviteSheet returns the sheet in which they are chosen. */
+export const inviteSheet = (conversation: number, there: readonly string[], open: boolean) =>
+  peoplePickerSheet({
     title: t.invitePeople,
     action: t.add,
     without: there,
     async done(ids) {
       closeSheet();
       try {
-        sayWhoNot(conversation, await invite(conversation, ids), open);
+        showInviteResult(conversation, await invite(conversation, ids), open);
       } catch {
         /* The page shows the server's sentence. */
       }
     },
   });
 
-/** sayWhoNot tells calmly who is not in a chat, and why. */
-export function sayWhoNot(conversation: number, { invited, refused }: Absent, open: boolean) {
+/** showInviteResult tells calmly who is not in a chat, and why. */
+export function showInviteResult(conversation: number, { invited, refused }: InviteResult, open: boolean) {
   const absent = invited.length + refused.length;
   if (!absent) return;
   const part = (ids: readonly string[], why: string) =>
     ids.length > 0 && (
       <p>
-        <b dir="auto">{list(ids.map((id) => nameOf(person(id))))}</b>
+        <b dir="auto">{formatList(ids.map((id) => nameOf(person(id))))}</b>
         <br />
         <span class="soft">{why}</span>
       </p>

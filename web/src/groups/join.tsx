@@ -3,25 +3,25 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
-import { wholeGist } from '../messages/preview.ts';
+import { fullPreviewText } from '../messages/preview.ts';
 import { openPerson } from '../profiles/open.tsx';
-import { go, route, toChat, toTribe } from '../route.ts';
+import { navigate, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { discard, post, type Sending } from '../store/outbox.ts';
-import { saidIn } from '../store/pending-messages.ts';
+import { discard, enqueue, type OutboxItem } from '../store/outbox.ts';
+import { pendingMessages } from '../store/pending-messages.ts';
 import { nameOf, person } from '../store/state.ts';
-import { hear, soon } from '../store/sync.ts';
-import { ahead, t } from '../i18n/all.ts';
+import { onEvent, scheduleSync } from '../store/sync.ts';
+import { formatFutureTime, t } from '../i18n/all.ts';
 import { invitations } from './invitations.ts';
-import { Portrait } from './header.tsx';
-import { parted } from './presence.ts';
-import { say } from './strings.ts';
+import { GroupHeader } from './header.tsx';
+import { departures } from './presence.ts';
+import { strings } from './strings.ts';
 
-export function Outside({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
+export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   const refused = useSignal('');
   const back = useSignal(0); // When a ban ends. Only the refusal says it.
@@ -30,7 +30,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
       (r) => {
         group.value = r;
       },
-      (no: Refused) => {
+      (no: ApiError) => {
         group.value = undefined;
         refused.value = no.passing ? '' : no.code;
         back.value = Date.parse(/\d{4}-\S+Z/.exec(no.english)?.[0] ?? '') || 0;
@@ -38,7 +38,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
     );
   useEffect(
     () =>
-      hear((event) => {
+      onEvent((event) => {
         if (event.type === 'JoinRequestEnded') ask();
       }),
     [conversation_id, link],
@@ -46,15 +46,15 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
   useEffect(() => {
     group.value = undefined;
     refused.value = '';
-    if (open.value) ask();
-  }, [conversation_id, link, open.value, parted.value]);
+    if (connected.value) ask();
+  }, [conversation_id, link, connected.value, departures.value]);
   useEffect(() => {
     // It may be a room, which also says so to those who may not enter.
     const toRoom = () => {
       if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room'));
     };
     if (refused.value === 'not_found')
-      call('Rooms.Get', { conversation_id }).then(toRoom, (no: Refused) => {
+      call('Rooms.Get', { conversation_id }).then(toRoom, (no: ApiError) => {
         if (no.code === 'denied') toRoom();
       });
   }, [refused.value]);
@@ -70,10 +70,10 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
         () => {},
       );
   }, [refused.value]);
-  const join = () => void post('Groups.Join', { conversation_id, link }).then(soon, ask);
-  const was = parted.value.get(conversation_id);
+  const join = () => void enqueue('Groups.Join', { conversation_id, link }).then(scheduleSync, ask);
+  const was = departures.value.get(conversation_id);
   useEffect(() => {
-    if (was?.unsaid) go('#/');
+    if (was?.unsaid) navigate('#/');
   }, [was]); // A request that was declined or blocked, or a page.
   useEffect(() => {
     // A tribe has a face of its own. Only a link shows a hidden one, so that stays here.
@@ -84,15 +84,15 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
   const joinable = group.value && !group.value.role;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
   const decline = () => {
-    go('#/');
-    void post('Groups.Decline', { conversation_id });
+    navigate('#/');
+    void enqueue('Groups.Decline', { conversation_id });
   };
   const removed = was?.why === 'removed' || refused.value === 'denied';
   return (
     <section class="talk empty">
       {joinable ? (
         <div class="card outside">
-          <Portrait dialog={asDialog(group.value!)} says={group.value!.announcement}>
+          <GroupHeader dialog={asDialog(group.value!)} says={group.value!.announcement}>
             {was && <p class="small soft">{t.parted[was.why](was.name)}</p>}
             {invited && (
               <p class="small">
@@ -102,7 +102,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
               </p>
             )}
             {group.value!.needs_approval ? (
-              <Ask group={group.value!} link={link} done={ask} />
+              <JoinRequestForm group={group.value!} link={link} done={ask} />
             ) : (
               <p class="both">
                 {invited && (
@@ -110,7 +110,7 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
                     {t.decline}
                   </button>
                 )}
-                <button class="button main" disabled={!open.value} onClick={join}>
+                <button class="button main" disabled={!connected.value} onClick={join}>
                   {group.value!.type === 'CHANNEL' ? t.subscribe : t.join}
                 </button>
               </p>
@@ -118,21 +118,21 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
             <a class="button plain" href="#/">
               {t.backToChats}
             </a>
-          </Portrait>
+          </GroupHeader>
         </div>
       ) : (
         (was || refused.value === 'denied' || refused.value === 'not_found') && (
           <div class="nothing grow pad">
             <Icon name="chats" />
             <h1 dir="auto">
-              {was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? say.deadLink : t.notHere}
+              {was ? t.parted[was.why](was.name) : removed ? t.youWereRemoved : link ? strings.deadLink : t.notHere}
             </h1>
             <p class="small soft">
               {removed
                 ? back.value
-                  ? say.comeBack(ahead(back.value))
+                  ? strings.comeBack(formatFutureTime(back.value))
                   : t.onlyByAdmin
-                : !was && (link ? say.deadLinkSays : t.notHereSays)}
+                : !was && (link ? strings.deadLinkSays : t.notHereSays)}
             </p>
             <a class="button" href="#/">
               {t.backToChats}
@@ -140,17 +140,17 @@ export function Outside({ conversation: conversation_id, link }: { conversation:
           </div>
         )
       )}
-      {saidIn(conversation_id)
+      {pendingMessages(conversation_id)
         .filter((s) => s.refused)
         .map((s) => (
-          <Left key={s.id} sending={s} />
+          <UnsentMessage key={s.id} sending={s} />
         ))}
     </section>
   );
 }
 
-/** Ask is the way in where a moderator decides. */
-function Ask({
+/** JoinRequestForm is the way in where a moderator decides. */
+function JoinRequestForm({
   group: { conversation_id = 0, type, requested },
   link,
   done,
@@ -173,8 +173,8 @@ function Ask({
   const send = (e: Event) => {
     e.preventDefault();
     (requested
-      ? post('Groups.WithdrawRequest', { conversation_id })
-      : post('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })
+      ? enqueue('Groups.WithdrawRequest', { conversation_id })
+      : enqueue('Groups.AskToJoin', { conversation_id, link, text: text.value.trim() })
     ).then(done, done);
   };
   return (
@@ -182,15 +182,15 @@ function Ask({
       {question.value && !requested && <p dir="auto">{question.value}</p>}
       {requested ? (
         <p class="small soft" role="status">
-          {say.requested}
+          {strings.requested}
         </p>
       ) : (
         <label class="field tall">
           <textarea
             rows={3}
             maxLength={500}
-            placeholder={say.fewWords}
-            aria-label={say.fewWords}
+            placeholder={strings.fewWords}
+            aria-label={strings.fewWords}
             dir="auto"
             value={text.value}
             onInput={(e) => {
@@ -200,29 +200,29 @@ function Ask({
         </label>
       )}
       <p class="both">
-        <button class={`button${requested ? '' : ' main'}`} disabled={!open.value}>
-          {requested ? say.withdraw : say.askToJoin}
+        <button class={`button${requested ? '' : ' main'}`} disabled={!connected.value}>
+          {requested ? strings.withdraw : strings.askToJoin}
         </button>
       </p>
     </form>
   );
 }
 
-/** Left is a message that was still on its way when the person was removed. */
-function Left({
+/** UnsentMessage is a message that was still on its way when the person was removed. */
+function UnsentMessage({
   sending: {
     id,
     parts,
     request: { content },
   },
 }: {
-  sending: Sending<'Messages.Send'>;
+  sending: OutboxItem<'Messages.Send'>;
 }) {
   const text = content?.text?.text ?? captionOf(content);
   return (
     <div class="card outside left" role="group" aria-label={t.wasNotSent}>
       <p class="small wrong">{t.wasNotSent}</p>
-      <p dir="auto">{content?.text?.text ?? wholeGist({ content })}</p>
+      <p dir="auto">{content?.text?.text ?? fullPreviewText({ content })}</p>
       <p class="both">
         {text && (
           <button class="button" onClick={() => void navigator.clipboard.writeText(text)}>

@@ -2,9 +2,9 @@
 
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
 
 /** Leave is not for an owner who would leave others behind: they read what to do first. */
@@ -20,20 +20,20 @@ export function Leave({ dialog: d }: { dialog: Dialog }) {
         </span>
       </li>
     );
-  return <Way name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />;
+  return <ActionRow name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />;
 }
 
 export function Dissolve({ dialog: d }: { dialog: Dialog }) {
   const words = d.info?.type === 'CHANNEL' ? t.dissolveChannel : t.dissolveGroup;
   return (
-    <Way
+    <ActionRow
       name={words.name}
       act={() => confirm(words.ask, t.dissolveSays, words.name, () => end('Groups.Dissolve', d))}
     />
   );
 }
 
-const Way = ({ name, act }: { name: string; act: () => void }) => (
+const ActionRow = ({ name, act }: { name: string; act: () => void }) => (
   <li>
     <button class="bad" onClick={act}>
       <Icon name="out" />
@@ -43,6 +43,6 @@ const Way = ({ name, act }: { name: string; act: () => void }) => (
 );
 
 function end(how: 'Groups.Leave' | 'Groups.Dissolve', d: Dialog) {
-  go('#/');
-  void post(how, { conversation_id: d.conversation_id! });
+  navigate('#/');
+  void enqueue(how, { conversation_id: d.conversation_id! });
 }

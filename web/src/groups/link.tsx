@@ -10,8 +10,8 @@ const within = (conversation: number, token?: string) => `${toChat(conversation)
 export const linkTo = (conversation: number, token?: string) =>
   `${location.origin}${location.pathname}${within(conversation, token)}`;
 
-/** linked is where a text leads: a link, or the number of a conversation. */
-export function linked(text: string): string | undefined {
+/** parseGroupLink is where a text leads: a link, or the number of a conversation. */
+export function parseGroupLink(text: string): string | undefined {
   const [, digits, token] = /^(?:.*#\/[ct]\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
   return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;
 }

@@ -2,29 +2,29 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.gen.ts';
 import { assistants } from '../assistant/catalog.ts';
-import { oneStop } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { rovingTabIndex } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { openMenu, type Item } from '../ui/menu.tsx';
+import { openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
-import { Wait } from '../ui/skeleton.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
 import { isAdmin, may } from '../messages/actions.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { follow, whetherThere } from '../profiles/presence.ts';
+import { subscribePresence, presenceLabel } from '../profiles/presence.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { me, meet, nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { enqueue } from '../store/outbox.ts';
+import { me, replacePeople, nameOf, person } from '../store/state.ts';
+import { onEvent } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { pause } from '../i18n/search.ts';
-import { inviteTo } from './invite.tsx';
-import { after, joined, ranked } from './members.ts';
+import { debounceMs } from '../i18n/search.ts';
+import { inviteSheet } from './invite.tsx';
+import { applyEvent, mergeMembers, sortByRank } from './members.ts';
 import { usePages } from './pagination.ts';
 import { outranks, rolesOf, type Right } from './rights.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const page = 50;
 
@@ -44,7 +44,7 @@ export function Members({ dialog: d, group }: Props) {
   useEffect(() => {
     const timer = setTimeout(() => {
       words.value = typed.value.trim();
-    }, pause);
+    }, debounceMs);
     return () => clearTimeout(timer);
   }, [typed.value]);
   const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
@@ -66,7 +66,7 @@ export function Members({ dialog: d, group }: Props) {
           />
         </label>
       )}
-      <Listed key={words.value} dialog={d} group={group} words={words.value} />
+      <MemberList key={words.value} dialog={d} group={group} words={words.value} />
     </div>
   );
 }
@@ -81,11 +81,11 @@ async function named(conversation_id: number, words: string, from: string) {
   const replies = await Promise.all(
     parts.map((some) => call('Groups.GetMembers', { conversation_id, user_ids: some })),
   );
-  meet(people);
+  replacePeople(people);
   return { items: replies.flatMap((r) => r.members ?? []), cursor };
 }
 
-function Listed({ dialog: d, group, words }: Props & { words: string }) {
+function MemberList({ dialog: d, group, words }: Props & { words: string }) {
   const conversation_id = d.conversation_id!;
   const channel = d.info?.type === 'CHANNEL';
   const { items, end, whole } = usePages<GroupMember>(async (cursor) => {
@@ -95,20 +95,20 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
       call('Groups.Members', { conversation_id, cursor, limit: page }),
     ]);
     if (!channel && (d.info?.members ?? 0) <= acquainted)
-      follow(
+      subscribePresence(
         conversation_id,
         members.map((m) => m.user_id!).filter((id) => id !== me.value),
       );
-    return { items: joined(staff, members), cursor: next };
-  }, joined);
+    return { items: mergeMembers(staff, members), cursor: next };
+  }, mergeMembers);
   const happens = (event: Event) => {
     const there = items.value;
     if (there)
-      items.value = after(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Who joins has not been found.
+      items.value = applyEvent(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Who joins has not been found.
   };
   useEffect(
     () =>
-      hear((event) => {
+      onEvent((event) => {
         if (event.type !== 'Connected' && event.conversation === conversation_id) happens(event);
       }),
     [conversation_id],
@@ -120,14 +120,14 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
       },
       () => {},
     );
-  const people = ranked(items.value ?? []);
+  const people = sortByRank(items.value ?? []);
   const absent =
     d.info?.type === 'GROUP' && may(d, 'invite') && items.value && !words
       ? assistants().filter((a) => !people.some((m) => m.user_id === a.user_id))
       : [];
   return (
     <>
-      <ul class="card rows people" {...oneStop}>
+      <ul class="card rows people" {...rovingTabIndex}>
         {may(d, 'invite') && !words && (
           <li>
             <button
@@ -136,7 +136,7 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
               tabIndex={-1}
               onClick={() =>
                 openSheet(
-                  inviteTo(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'),
+                  inviteSheet(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'),
                 )
               }
             >
@@ -153,7 +153,7 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
               class="wide"
               data-item
               tabIndex={-1}
-              onClick={async () => openSheet((await import('../assistant/group.tsx')).adding(conversation_id, absent))}
+              onClick={async () => openSheet((await import('../assistant/group.tsx')).addAssistantSheet(conversation_id, absent))}
             >
               <i class="face add">
                 <Icon name="ask" />
@@ -162,14 +162,14 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
             </button>
           </li>
         )}
-        {!items.value && (words && !open.value ? <li class="soft">{t.offline}</li> : <Wait />)}
+        {!items.value && (words && !connected.value ? <li class="soft">{t.offline}</li> : <Skeleton />)}
         {words && whole && !people.length && (
           <li class="soft">
             <span role="status">{t.nothingFound}</span>
           </li>
         )}
         {people.map((m) => (
-          <One
+          <MemberRow
             key={m.user_id}
             group={group}
             member={m.user_id === me.value ? (group?.me ?? m) : m}
@@ -186,14 +186,14 @@ function Listed({ dialog: d, group, words }: Props & { words: string }) {
   );
 }
 
-interface Shown {
+interface MemberRowProps {
   group: GetGroupResponse | undefined;
   member: GroupMember;
   happens: (event: Event) => void;
   renew: () => void;
 }
 
-function One(shown: Shown) {
+function MemberRow(shown: MemberRowProps) {
   const { group, member: m } = shown;
   const id = m.user_id!;
   const p = person(id);
@@ -204,16 +204,16 @@ function One(shown: Shown) {
   return (
     <li onContextMenu={items.length ? menu : undefined}>
       <button class="wide" data-item tabIndex={-1} onClick={() => void openPerson(id)}>
-        <PersonFace id={id} size={36} presence />
+        <PersonAvatar id={id} size={36} presence />
         <span class="grow cut">
           <b dir="auto">{nameOf(p)}</b>
           <br />
           <span class="small soft">
-            {id === me.value ? t.online : p.assistant ? t.marks.ASSISTANT : whetherThere(p.presence)}
+            {id === me.value ? t.online : p.assistant ? t.marks.ASSISTANT : presenceLabel(p.presence)}
           </span>
         </span>
         <span class="labels">
-          {m.restriction && <span class="chip warn">{say.restricted}</span>}
+          {m.restriction && <span class="chip warn">{strings.restricted}</span>}
           {roles[0] && (
             <span class="chip" dir="auto" title={roles.map((r) => r.name).join(', ')}>
               {roles[0].name}
@@ -237,7 +237,7 @@ function One(shown: Shown) {
 }
 
 /** Only a tribe has moderators to whom a member can be reported. */
-const reporting = ({ group, member: { user_id } }: Shown): Item[] =>
+const reporting = ({ group, member: { user_id } }: MemberRowProps): MenuItem[] =>
   group?.type === 'TRIBE' && user_id !== me.value
     ? [
         {
@@ -250,24 +250,24 @@ const reporting = ({ group, member: { user_id } }: Shown): Item[] =>
     : [];
 
 /** resigning lets the person give up what they were given without being asked. */
-function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: Shown): Item[] {
+function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: MemberRowProps): MenuItem[] {
   if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
   const conversation_id = group.conversation_id!;
   const act = async () => {
-    if (roles.length) await post('Groups.AssignRoles', { conversation_id, user_id, take: roles });
-    if (role === 'ADMIN') await post('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
+    if (roles.length) await enqueue('Groups.AssignRoles', { conversation_id, user_id, take: roles });
+    if (role === 'ADMIN') await enqueue('Groups.SetRole', { conversation_id, user_id, role: 'MEMBER' });
   };
   return [
     {
       icon: 'down',
-      name: say.resign,
-      act: () => confirm(say.resign, say.resignSays, say.resign, () => void act().then(renew, renew)),
+      name: strings.resign,
+      act: () => confirm(strings.resign, strings.resignSays, strings.resign, () => void act().then(renew, renew)),
     },
   ];
 }
 
 /** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
-function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
+function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuItem[] {
   if (!group || !outranks(group, m)) return [];
   const conversation_id = group.conversation_id!;
   const user_id = m.user_id!;
@@ -279,9 +279,9 @@ function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
     (await import('./moderation.tsx'))[which](conversation_id, user_id, renew);
   const appoint = (role: Role) => {
     happens({ type: 'RoleChanged', body: { user_id, role } } as Event);
-    post('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
+    enqueue('Groups.SetRole', { conversation_id, user_id, role }).catch(renew);
   };
-  const all: (Item | false)[] = [
+  const all: (MenuItem | false)[] = [
     owner &&
       (m.role === 'ADMIN'
         ? { icon: 'down', name: t.noAdmin, act: () => appoint('MEMBER') }
@@ -291,8 +291,8 @@ function itemsFor({ group, member: m, happens, renew }: Shown): Item[] {
       name: t.makeOwner,
       act: () => confirm(t.makeOwnerAsk(name), t.makeOwnerSays, t.makeOwner, () => appoint('OWNER')),
     },
-    human && can('MANAGE_ROLES') && { icon: 'star', name: say.rolesAndTitle, act: sheet('askRoles') },
-    human && can('RESTRICT') && { icon: 'quiet', name: say.restrict, act: sheet('askRestrict') },
+    human && can('MANAGE_ROLES') && { icon: 'star', name: strings.rolesAndTitle, act: sheet('askRoles') },
+    human && can('RESTRICT') && { icon: 'quiet', name: strings.restrict, act: sheet('askRestrict') },
     can('BAN') && { icon: 'out', name: t.remove, bad: true, act: sheet('askBan') },
   ];
   return all.filter((item) => item !== false);

@@ -5,15 +5,15 @@ import type { GetGroupResponse } from '../api/types.gen.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { isAdmin } from '../messages/actions.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { lasting, number, t } from '../i18n/all.ts';
+import { formatDuration, formatNumber, t } from '../i18n/all.ts';
 import { Members } from './member-list.tsx';
-import { Removed } from './removed.tsx';
+import { RemovedMembers } from './removed.tsx';
 import type { Right } from './rights.ts';
 import { Rules } from './rules.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-/** Crowd gets its group from useGroup. It begins with the part `first`, if the person has that. */
-export function Crowd({
+/** MemberTabs gets its group from useGroup. It begins with the part `first`, if the person has that. */
+export function MemberTabs({
   dialog: d,
   group,
   first = 'members',
@@ -31,12 +31,12 @@ export function Crowd({
     requests:
       can('APPROVE') &&
       (now?.requests || now?.join_rule === 'BY_REQUEST' || chosen.value === 'requests') &&
-      say.parts.requests,
-    links: (can('INVITE') || can('APPROVE')) && say.parts.links,
-    roles: can('MANAGE_ROLES') && say.parts.roles,
-    rules: can('CHANGE_SETTINGS') && (now?.type === 'TRIBE' ? say.parts.permissions : t.rules),
+      strings.parts.requests,
+    links: (can('INVITE') || can('APPROVE')) && strings.parts.links,
+    roles: can('MANAGE_ROLES') && strings.parts.roles,
+    rules: can('CHANGE_SETTINGS') && (now?.type === 'TRIBE' ? strings.parts.permissions : t.rules),
     removed: can('BAN') && t.removedTitle,
-    log: can('SEE_LOG') && say.parts.log,
+    log: can('SEE_LOG') && strings.parts.log,
   }).filter(([, name]) => name);
   const part = parts.some(([p]) => p === chosen.value) ? chosen.value : 'members';
   return (
@@ -54,14 +54,14 @@ export function Crowd({
               }}
             >
               {name}
-              {p === 'requests' && now?.requests ? <span class="badge">{number(now.requests)}</span> : null}
+              {p === 'requests' && now?.requests ? <span class="badge">{formatNumber(now.requests)}</span> : null}
             </button>
           ))}
         </div>
       )}
       {part === 'members' && <Members dialog={d} group={now} />}
       {part === 'members' && now?.originals_kept_ms ? (
-        <p class="small soft below">{say.originals(lasting(now.originals_kept_ms / 1000))}</p>
+        <p class="small soft below">{strings.originals(formatDuration(now.originals_kept_ms / 1000))}</p>
       ) : null}
       {part === 'requests' && (
         <Lazy load={() => import('./requests.tsx')} what="JoinRequests" props={{ group: now! }} />
@@ -69,7 +69,7 @@ export function Crowd({
       {part === 'links' && <Lazy load={() => import('./invite-links.tsx')} what="InviteLinks" props={{ group: now! }} />}
       {part === 'roles' && <Lazy load={() => import('./roles.tsx')} what="CustomRoles" props={{ group: now! }} />}
       {part === 'rules' && <Rules dialog={d} group={group} />}
-      {part === 'removed' && <Removed conversation={d.conversation_id!} />}
+      {part === 'removed' && <RemovedMembers conversation={d.conversation_id!} />}
       {part === 'log' && (
         <Lazy load={() => import('./admin-log.tsx')} what="AdminLog" props={{ conversation: d.conversation_id! }} />
       )}

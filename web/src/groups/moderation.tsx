@@ -4,14 +4,14 @@
 import { useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { CustomRole, GetGroupResponse, GroupMember } from '../api/types.gen.ts';
-import { Choice, Switch } from '../ui/rows.tsx';
+import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { post, refusal } from '../store/outbox.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
-import { ahead, lasting, list, t } from '../i18n/all.ts';
-import { meant, ordinary, type Right } from './rights.ts';
-import { say } from './strings.ts';
+import { formatFutureTime, formatDuration, formatList, t } from '../i18n/all.ts';
+import { applicableRights, memberRights, type Right } from './rights.ts';
+import { strings } from './strings.ts';
 
 interface Props {
   group: GetGroupResponse;
@@ -19,15 +19,15 @@ interface Props {
   done?: () => void;
 }
 
-export const named = (rights: readonly string[]) =>
-  list(
-    rights.map((r) => say.rights[r as Right] ?? r),
+export const rightNames = (rights: readonly string[]) =>
+  formatList(
+    rights.map((r) => strings.rights[r as Right] ?? r),
     'unit',
   );
-export const summary = ({ allows, denies }: CustomRole) =>
-  [allows?.length && say.allows(named(allows)), denies?.length && say.denies(named(denies))]
+export const roleSummary = ({ allows, denies }: CustomRole) =>
+  [allows?.length && strings.allows(rightNames(allows)), denies?.length && strings.denies(rightNames(denies))]
     .filter(Boolean)
-    .join(' · ') || say.onlyName;
+    .join(' · ') || strings.onlyName;
 
 const opening =
   (What: (props: Props) => preact.JSX.Element) =>
@@ -39,7 +39,7 @@ const opening =
       ]);
       openSheet(() => <What group={group} member={members?.[0] ?? { user_id }} done={done} />);
     } catch (no) {
-      refusal.value = (no as Error).message;
+      lastError.value = (no as Error).message;
     }
   };
 
@@ -57,9 +57,9 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
     closeSheet();
     const [give, take] = [has.value.filter((id) => !had.includes(id)), had.filter((id) => !has.value.includes(id))];
     if (give.length || take.length)
-      post('Groups.AssignRoles', { conversation_id, user_id, give, take }).then(done, () => {});
+      enqueue('Groups.AssignRoles', { conversation_id, user_id, give, take }).then(done, () => {});
     if (title.value !== was)
-      post('Groups.SetTitle', { conversation_id, user_id, title: title.value }).then(done, () => {});
+      enqueue('Groups.SetTitle', { conversation_id, user_id, title: title.value }).then(done, () => {});
   };
   return (
     <Sheet title={nameOf(person(user_id))}>
@@ -67,8 +67,8 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
         <label class="field">
           <input
             maxLength={16}
-            placeholder={say.title}
-            aria-label={say.title}
+            placeholder={strings.title}
+            aria-label={strings.title}
             dir="auto"
             value={title.value}
             onInput={(e) => {
@@ -82,7 +82,7 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
               <Switch
                 key={id}
                 name={role.name!}
-                hint={lapsed_roles.includes(id) ? say.lapsed : summary(role)}
+                hint={lapsed_roles.includes(id) ? strings.lapsed : roleSummary(role)}
                 on={has.value.includes(id)}
                 set={(on) => {
                   has.value = on ? [...has.value, id] : has.value.filter((r) => r !== id);
@@ -91,7 +91,7 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
             ))}
           </ul>
         ) : (
-          <p class="small soft">{say.noRoles}</p>
+          <p class="small soft">{strings.noRoles}</p>
         )}
       </form>
       <footer class="ends">
@@ -104,27 +104,27 @@ function Roles({ group, member: { user_id = '', title: was = '', roles = [], lap
 }
 
 function Restrict({ group, member: { user_id = '', restriction }, done }: Props) {
-  const rights = meant(ordinary, group);
+  const rights = applicableRights(memberRights, group);
   const denies = useSignal<readonly string[]>(restriction?.denies ?? rights);
   const seconds = useSignal(restriction ? (restriction.until ? kept : 0) : hour);
   const send = (denied: readonly string[]) => () => {
     closeSheet();
-    post('Groups.Restrict', {
+    enqueue('Groups.Restrict', {
       conversation_id: group.conversation_id!,
       user_id,
       denies: denied as Right[],
-      until: seconds.value === kept ? restriction?.until : after(seconds.value),
+      until: seconds.value === kept ? restriction?.until : expiryAfter(seconds.value),
     }).then(done, () => {});
   };
   const muted = rights.every((r) => denies.value.includes(r));
   return (
-    <Sheet title={say.restrictAsk(nameOf(person(user_id)))}>
+    <Sheet title={strings.restrictAsk(nameOf(person(user_id)))}>
       <div class="form scroll">
-        <p class="small soft">{say.restrictSays}</p>
+        <p class="small soft">{strings.restrictSays}</p>
         <ul class="rows">
-          <HowLong seconds={seconds} until={restriction?.until} />
+          <DurationPicker seconds={seconds} until={restriction?.until} />
           <Switch
-            name={say.mute}
+            name={strings.mute}
             on={muted}
             set={(on) => {
               denies.value = on ? [...new Set([...denies.value, ...rights])] : [];
@@ -133,12 +133,12 @@ function Restrict({ group, member: { user_id = '', restriction }, done }: Props)
         </ul>
         {!muted && (
           <>
-            <h3>{say.canStill}</h3>
+            <h3>{strings.canStill}</h3>
             <ul class="rows">
               {rights.map((right) => (
                 <Switch
                   key={right}
-                  name={say.rights[right]}
+                  name={strings.rights[right]}
                   on={!denies.value.includes(right)}
                   set={(on) => {
                     denies.value = on ? denies.value.filter((r) => r !== right) : [...denies.value, right];
@@ -152,11 +152,11 @@ function Restrict({ group, member: { user_id = '', restriction }, done }: Props)
       <footer class="ends">
         {restriction && (
           <button class="button" onClick={send([])}>
-            {say.lift}
+            {strings.lift}
           </button>
         )}
         <button class="button bad" disabled={!denies.value.length} onClick={send(denies.value)}>
-          {say.restrict}
+          {strings.restrict}
         </button>
       </footer>
     </Sheet>
@@ -169,10 +169,10 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
   const purge = useSignal(false);
   const ban = () => {
     closeSheet();
-    post('Groups.Remove', {
+    enqueue('Groups.Remove', {
       conversation_id: group.conversation_id!,
       user_id,
-      until: after(seconds.value),
+      until: expiryAfter(seconds.value),
       delete_messages: purge.value,
     }).then(done, () => {});
   };
@@ -180,14 +180,14 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
     <Sheet title={t.removeAsk(nameOf(person(user_id)))}>
       <div class="form scroll">
         <p class="soft">
-          {group.type === 'TRIBE' ? say.banSays : t.removeSays}{' '}
-          {seconds.value ? say.backAfter(lasting(seconds.value)) : say.backIfAllowed}
+          {group.type === 'TRIBE' ? strings.banSays : t.removeSays}{' '}
+          {seconds.value ? strings.backAfter(formatDuration(seconds.value)) : strings.backIfAllowed}
         </p>
         <ul class="rows">
-          <HowLong seconds={seconds} />
+          <DurationPicker seconds={seconds} />
           {group.rights?.includes('DELETE_MESSAGES') && (
             <Switch
-              name={say.deleteAll}
+              name={strings.deleteAll}
               on={purge.value}
               set={(on) => {
                 purge.value = on;
@@ -210,18 +210,18 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
 
 const hour = 3600;
 const kept = -1; // The time that a restriction has already.
-export const spans = [hour, 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
-export const after = (seconds: number) => seconds && Math.round(serverNow()) + seconds * 1000;
+export const durations = [hour, 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
+export const expiryAfter = (seconds: number) => seconds && Math.round(serverNow()) + seconds * 1000;
 
-function HowLong({ seconds, until }: { seconds: Signal<number>; until?: number }) {
+function DurationPicker({ seconds, until }: { seconds: Signal<number>; until?: number }) {
   const among = [
-    ...(until ? [[kept, say.until(ahead(until))] as const] : []),
-    ...spans.map((s) => [s, lasting(s)] as const),
-    [0, say.forEver] as const,
+    ...(until ? [[kept, strings.until(formatFutureTime(until))] as const] : []),
+    ...durations.map((s) => [s, formatDuration(s)] as const),
+    [0, strings.forEver] as const,
   ];
   return (
-    <Choice
-      name={say.howLong}
+    <Select
+      name={strings.howLong}
       now={seconds.value}
       among={among}
       set={(to) => {

@@ -3,23 +3,23 @@
 import type { DialogInfo } from '../api/types.gen.ts';
 import { Switch } from '../ui/rows.tsx';
 import { hasPosts, moderates, type Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { change } from '../store/state.ts';
-import { soon } from '../store/sync.ts';
+import { enqueue } from '../store/outbox.ts';
+import { updateDialog } from '../store/state.ts';
+import { scheduleSync } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
 
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
   const { info } = d; // There is none if the person has blocked the other one.
-  const show = (next: DialogInfo) => change(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
+  const show = (next: DialogInfo) => updateDialog(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
   const discreet = (on: boolean) => {
     show({ discreet: on });
-    post('Modes.SetDiscreet', { conversation_id, on }).catch(soon);
+    enqueue('Modes.SetDiscreet', { conversation_id, on }).catch(scheduleSync);
   };
   const others = Boolean(d.peer && info?.protected && !info.protected_by_me);
   const protect = (on: boolean) => {
     show({ protected: on || others, protected_by_me: on && Boolean(d.peer) });
-    post('Modes.SetProtected', { conversation_id, on }).then(soon, soon); // The other person may still want it.
+    enqueue('Modes.SetProtected', { conversation_id, on }).then(scheduleSync, scheduleSync); // The other person may still want it.
   };
   return (
     <>
@@ -42,8 +42,8 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
 export function Hide({ dialog: d, name }: { dialog: Dialog; name: string }) {
   const conversation_id = d.conversation_id!;
   const hide = (hidden: boolean) => {
-    change(conversation_id, (old) => ({ ...old, settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) } }));
-    post('Dialogs.SetHidden', { conversation_id, hidden }).catch(soon);
+    updateDialog(conversation_id, (old) => ({ ...old, settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) } }));
+    enqueue('Dialogs.SetHidden', { conversation_id, hidden }).catch(scheduleSync);
   };
   return <Switch name={name} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />;
 }

@@ -2,19 +2,19 @@
 // group, or the first subscribers of a channel.
 
 import { useSignal, type Signal } from '@preact/signals';
-import { open as connected, type Refused } from '../api/socket.ts';
+import { connected, type ApiError } from '../api/socket.ts';
 import { openDirect } from '../dialogs/direct.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { go, toChat } from '../route.ts';
-import { post } from '../store/outbox.ts';
+import { navigate, toChat } from '../route.ts';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { inCommon, invite } from './acquaintances.ts';
-import { sayWhoNot } from './invite.tsx';
-import { linked } from './link.tsx';
-import { Pick } from './people-picker.tsx';
+import { commonGroups, invite } from './acquaintances.ts';
+import { showInviteResult } from './invite.tsx';
+import { parseGroupLink } from './link.tsx';
+import { PeoplePicker } from './people-picker.tsx';
 
 export function NewChat() {
   const chosen = useSignal<readonly string[]>([]);
@@ -36,17 +36,17 @@ export function NewChat() {
 
 function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () => void }) {
   const sought = useSignal('');
-  const link = linked(sought.value);
+  const link = parseGroupLink(sought.value);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
   const leave = (act: () => void) => () => {
     closeSheet();
     act();
   };
-  const follow = leave(() => go(link!));
-  const write = leave(() => void openDirect(only!, inCommon(only!)[0]?.conversation_id));
+  const follow = leave(() => navigate(link!));
+  const write = leave(() => void openDirect(only!, commonGroups(only!)[0]?.conversation_id));
   return (
     <Sheet title={t.newChatTitle}>
-      <Pick chosen={chosen} sought={sought} hint={t.nameOrLink} done={link ? follow : only ? write : next}>
+      <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrLink} done={link ? follow : only ? write : next}>
         {link && (
           <p class="pad">
             <button class="button main" onClick={follow}>
@@ -55,7 +55,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
             </button>
           </p>
         )}
-      </Pick>
+      </PeoplePicker>
       <footer class="ends">
         {!chosen.value.length && (
           <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>
@@ -88,13 +88,13 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
     try {
       const made = { name: name.value.trim() };
       const { conversation_id = 0 } = channel.value
-        ? await post('Channels.Create', { ...made, public: open.value })
-        : await post('Groups.Create', { ...made, join_rule: open.value ? 'OPEN' : 'INVITED' });
+        ? await enqueue('Channels.Create', { ...made, public: open.value })
+        : await enqueue('Groups.Create', { ...made, join_rule: open.value ? 'OPEN' : 'INVITED' });
       closeSheet();
-      go(toChat(conversation_id));
-      if (chosen.length) sayWhoNot(conversation_id, await invite(conversation_id, chosen), open.value);
+      navigate(toChat(conversation_id));
+      if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), open.value);
     } catch (no) {
-      refused.value = (no as Refused).message;
+      refused.value = (no as ApiError).message;
       busy.value = false;
     }
   };

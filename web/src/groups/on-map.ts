@@ -1,17 +1,17 @@
 // Whether a group is on the map. Its members must know that strangers can come.
 
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { each } from '../store/per-conversation.ts';
-import { hear } from '../store/sync.ts';
+import { perConversation } from '../store/per-conversation.ts';
+import { onEvent } from '../store/sync.ts';
 
-const placed = each(false);
+const placed = perConversation(false);
 
-export function usePlaced({ conversation_id = 0, info }: Dialog): boolean {
+export function useOnMap({ conversation_id = 0, info }: Dialog): boolean {
   useEffect(() => {
-    if (!open.value || info?.type !== 'GROUP') return;
+    if (!connected.value || info?.type !== 'GROUP') return;
     const ask = () =>
       void call('Places.Get', { conversation_id }).then(
         ({ place }) => {
@@ -20,9 +20,9 @@ export function usePlaced({ conversation_id = 0, info }: Dialog): boolean {
         () => {},
       ); // The next connection asks again.
     ask();
-    return hear((event) => {
-      if (event.type === 'PlaceChanged' && event.conversation === conversation_id) paced(ask);
+    return onEvent((event) => {
+      if (event.type === 'PlaceChanged' && event.conversation === conversation_id) throttled(ask);
     });
-  }, [conversation_id, info?.type, open.value]);
+  }, [conversation_id, info?.type, connected.value]);
   return placed(conversation_id).value;
 }

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 
 interface Page<T> {
   items: readonly T[];
@@ -19,7 +19,7 @@ export function usePages<T>(
   const end = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const next = cursor.value;
-    if (next === undefined || !open.value) return;
+    if (next === undefined || !connected.value) return;
     let asked = false;
     const more = async () => {
       if (asked) return;
@@ -38,6 +38,6 @@ export function usePages<T>(
     if (!next) void more();
     watch.observe(end.current!);
     return () => watch.disconnect();
-  }, [cursor.value, open.value]);
+  }, [cursor.value, connected.value]);
   return { items, end, whole: cursor.value === undefined };
 }

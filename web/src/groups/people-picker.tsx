@@ -4,16 +4,16 @@ import { useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import { oneStop, toList } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { hasAll, pause, wordsOf } from '../i18n/search.ts';
-import { acquaintances, meetPeople } from './acquaintances.ts';
+import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
+import { acquaintances, loadAcquaintances } from './acquaintances.ts';
 
-interface Picked {
+interface PickerProps {
   chosen: Signal<readonly string[]>;
   sought: Signal<string>;
   hint: string;
@@ -23,7 +23,7 @@ interface Picked {
   children?: ComponentChildren;
 }
 
-interface Picking {
+interface PickerOptions {
   title: string;
   action: string; // What happens to whom is chosen.
   done: (ids: readonly string[]) => void;
@@ -32,9 +32,9 @@ interface Picking {
   one?: boolean; // Only one person can be chosen.
 }
 
-/** picking returns a sheet in which people are chosen for something. */
-export const picking =
-  ({ title, action, done, without, back, one }: Picking) =>
+/** peoplePickerSheet returns a sheet in which people are chosen for something. */
+export const peoplePickerSheet =
+  ({ title, action, done, without, back, one }: PickerOptions) =>
   () => {
     const chosen = useSignal<readonly string[]>([]);
     const sought = useSignal('');
@@ -43,7 +43,7 @@ export const picking =
     };
     return (
       <Sheet title={title}>
-        <Pick chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
+        <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrUsername} done={end} without={without} one={one} />
         <footer class="ends">
           {back && (
             <button class="button" onClick={() => openSheet(back)}>
@@ -58,9 +58,9 @@ export const picking =
     );
   };
 
-/** Pick shows children instead of people, if there are any. */
-export function Pick({ chosen, sought, hint, done, without = [], one, children }: Picked) {
-  useEffect(() => void meetPeople(), []);
+/** PeoplePicker shows children instead of people, if there are any. */
+export function PeoplePicker({ chosen, sought, hint, done, without = [], one, children }: PickerProps) {
+  useEffect(() => void loadAcquaintances(), []);
   const found = useFound(sought.value);
   const words = wordsOf(sought.value);
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
@@ -72,7 +72,7 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
       : [...(one ? [] : chosen.value), id];
   };
   const keys = (e: KeyboardEvent) => {
-    toList(e);
+    focusList(e);
     if (e.key !== 'Enter' || e.isComposing) return; // Enter is for the first one who was found or, with nothing written, for whoever is chosen.
     e.preventDefault();
     if (children || (!words.length && chosen.value.length)) return done();
@@ -118,9 +118,9 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
         </ul>
       )}
       {children || (
-        <ul class="rows people scroll" aria-label={t.people} {...oneStop}>
+        <ul class="rows people scroll" aria-label={t.people} {...rovingTabIndex}>
           {shown.map((id) => (
-            <One key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
+            <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
           ))}
           {!shown.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
         </ul>
@@ -129,12 +129,12 @@ export function Pick({ chosen, sought, hint, done, without = [], one, children }
   );
 }
 
-function One({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
+function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: string) => void }) {
   const p = person(id);
   return (
     <li>
       <label>
-        <PersonFace id={id} size={36} presence />
+        <PersonAvatar id={id} size={36} presence />
         <span class="grow cut">
           <b dir="auto">{nameOf(p)}</b>
           {p.username && <span class="small soft"> @{p.username}</span>}
@@ -164,7 +164,7 @@ function useFound(sought: string): readonly string[] {
         ...(there.status === 'fulfilled' ? (there.value.people ?? []) : []).map((p) => !p.gone && p.user_id),
       ];
       if (!late) found.value = ids.filter((id) => typeof id === 'string');
-    }, pause);
+    }, debounceMs);
     return () => {
       late = true;
       clearTimeout(timer);

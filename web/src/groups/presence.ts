@@ -3,25 +3,25 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { follow } from '../profiles/presence.ts';
+import { subscribePresence } from '../profiles/presence.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { each } from '../store/per-conversation.ts';
+import { perConversation } from '../store/per-conversation.ts';
 import { dialog, me, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
 
 /** Of a group of so many, everybody's presence is known. */
 const few = 50;
-const others = each<readonly string[]>([]);
+const others = perConversation<readonly string[]>([]);
 
-/** useThere keeps howMany up to date while a chat is open. */
-export function useThere(d: Dialog) {
+/** useOnlineCount keeps memberCountLabel up to date while a chat is open. */
+export function useOnlineCount(d: Dialog) {
   useEffect(() => {
     const timer = setTimeout(() => void lookAround(d).catch(() => {}), 300); // Not while somebody leafs through the chats.
     return () => clearTimeout(timer);
-  }, [d.conversation_id, d.info?.members, open.value]);
+  }, [d.conversation_id, d.info?.members, connected.value]);
 }
 
 async function lookAround({ conversation_id = 0, info }: Dialog) {
@@ -31,11 +31,11 @@ async function lookAround({ conversation_id = 0, info }: Dialog) {
     const { members = [] } = await call('Groups.Members', { conversation_id, limit: few });
     there.value = members.map((m) => m.user_id!).filter((id) => id !== me.value);
   }
-  follow(conversation_id, there.value);
+  subscribePresence(conversation_id, there.value);
 }
 
-/** howMany says how many people are in a group or channel and, if it is known, how many are there now. */
-export function howMany(d: Dialog): string {
+/** memberCountLabel says how many people are in a group or channel and, if it is known, how many are there now. */
+export function memberCountLabel(d: Dialog): string {
   const members = d.info?.members ?? 0;
   if (d.info?.type === 'CHANNEL') return t.subscribers(members);
   if (d.info?.page_of)
@@ -44,31 +44,31 @@ export function howMany(d: Dialog): string {
   return there ? t.membersThere(members, there + 1) : t.members(members); // The person on this page is there, too.
 }
 
-/** Parted is why the person is no longer in a chat in which they were. */
-export interface Parted {
+/** Departure is why the person is no longer in a chat in which they were. */
+export interface Departure {
   name: string;
   why: 'removed' | 'dissolved' | 'left';
   unsaid: boolean;
 }
-export const parted = signal<ReadonlyMap<number, Parted>>(new Map());
+export const departures = signal<ReadonlyMap<number, Departure>>(new Map());
 
-function part(conversation: number, why: Parted['why']) {
+function part(conversation: number, why: Departure['why']) {
   const d = dialog(conversation);
-  if (d && !parted.value.has(conversation))
-    parted.value = new Map(parted.value).set(conversation, {
+  if (d && !departures.value.has(conversation))
+    departures.value = new Map(departures.value).set(conversation, {
       name: titleOf(d),
       why,
       unsaid: Boolean(d.peer || d.info?.page_of),
     });
 }
 
-hear((event) => {
+onEvent((event) => {
   const { conversation = 0 } = event;
   if (event.type === 'MemberRemoved' && event.body.user_id === me.value) part(conversation, 'removed');
   if (event.type === 'GroupDissolved') part(conversation, 'dissolved');
   if (event.type === 'DialogLeft') part(event.body.conversation_id!, 'left');
   if (event.type === 'DialogJoined') {
-    const rest = new Map(parted.value);
-    if (rest.delete(event.body.conversation_id!)) parted.value = rest;
+    const rest = new Map(departures.value);
+    if (rest.delete(event.body.conversation_id!)) departures.value = rest;
   }
 });

@@ -2,15 +2,15 @@
 
 import { call } from '../api/socket.ts';
 import type { BannedUser } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
-import { Wait } from '../ui/skeleton.tsx';
-import { post } from '../store/outbox.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { ahead, brief, t } from '../i18n/all.ts';
+import { formatFutureTime, formatShortTime, t } from '../i18n/all.ts';
 import { usePages } from './pagination.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export function Removed({ conversation: conversation_id }: { conversation: number }) {
+export function RemovedMembers({ conversation: conversation_id }: { conversation: number }) {
   const { items, end } = usePages<BannedUser>(
     async (cursor) => {
       const { users = [], cursor: next } = await call('Groups.Bans', { conversation_id, cursor });
@@ -21,7 +21,7 @@ export function Removed({ conversation: conversation_id }: { conversation: numbe
   const allow = (user: BannedUser) => {
     const before = items.value;
     items.value = before?.filter((u) => u !== user);
-    post('Groups.Unban', { conversation_id, user_id: user.user_id! }).catch(() => {
+    enqueue('Groups.Unban', { conversation_id, user_id: user.user_id! }).catch(() => {
       items.value = before;
     });
   };
@@ -32,16 +32,16 @@ export function Removed({ conversation: conversation_id }: { conversation: numbe
         <p class="soft">{t.nobody}</p>
       ) : (
         <ul class="card rows people">
-          {!items.value && <Wait />}
+          {!items.value && <Skeleton />}
           {items.value?.map((u) => (
             <li key={u.user_id}>
-              <PersonFace id={u.user_id!} size={36} />
+              <PersonAvatar id={u.user_id!} size={36} />
               <span class="grow cut">
                 <b dir="auto">{nameOf(person(u.user_id!))}</b>
                 <br />
                 <span class="small soft">
-                  {t.removedBy(u.by ? nameOf(person(u.by)) : t.system, brief(u.at!))}
-                  {u.until && ` · ${say.until(ahead(u.until))}`}
+                  {t.removedBy(u.by ? nameOf(person(u.by)) : t.system, formatShortTime(u.at!))}
+                  {u.until && ` · ${strings.until(formatFutureTime(u.until))}`}
                 </span>
               </span>
               <button class="button little" onClick={() => allow(u)}>

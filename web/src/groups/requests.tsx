@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { GetGroupResponse, JoinRequestItem } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
-import { Wait } from '../ui/skeleton.tsx';
-import { noteAskers, noteYes } from '../people/requesters.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
+import { recordRequesters, recordAccepted } from '../people/requesters.ts';
 import { openPerson } from '../profiles/open.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/all.ts';
 import { askBan } from './moderation.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** JoinRequests has one page. The next ones come as these are decided: each change brings a new group. */
 export function JoinRequests({ group }: { group: GetGroupResponse }) {
@@ -21,39 +21,39 @@ export function JoinRequests({ group }: { group: GetGroupResponse }) {
   const ask = () =>
     void call('Groups.Requests', { conversation_id }).then(
       ({ requests = [] }) => {
-        noteAskers(requests);
+        recordRequesters(requests);
         items.value = requests.sort((a, b) => a.at! - b.at!);
       },
       () => {},
     );
-  useEffect(ask, [group, open.value]);
+  useEffect(ask, [group, connected.value]);
   const decide = (one: JoinRequestItem, approve: boolean) => () => {
     items.value = items.value?.filter((r) => r !== one);
-    post('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).then(() => {
-      if (approve) noteYes(one.user_id!);
+    enqueue('Groups.Decide', { conversation_id, user_id: one.user_id!, approve }).then(() => {
+      if (approve) recordAccepted(one.user_id!);
     }, ask);
   };
-  if (items.value?.length === 0) return <p class="soft">{say.noRequests}</p>;
+  if (items.value?.length === 0) return <p class="soft">{strings.noRequests}</p>;
   return (
     <ul class="card rows entries">
-      {!items.value && <Wait />}
+      {!items.value && <Skeleton />}
       {items.value?.map((r) => {
         const name = nameOf(person(r.user_id!));
         const whom = <span class="sr"> {name}</span>;
         return (
           <li key={r.user_id}>
-            <PersonFace id={r.user_id!} size={36} />
+            <PersonAvatar id={r.user_id!} size={36} />
             <div class="grow">
               <p>
                 <button dir="auto" onClick={() => void openPerson(r.user_id!)}>
                   <b>{name}</b>
                 </button>
               </p>
-              {r.link_name && <p class="small soft">{say.cameBy(r.link_name)}</p>}
+              {r.link_name && <p class="small soft">{strings.cameBy(r.link_name)}</p>}
               {r.text && <blockquote>{r.text}</blockquote>}
               <p class="buttons">
                 <button class="button little main" onClick={decide(r, true)}>
-                  {say.approve}
+                  {strings.approve}
                   {whom}
                 </button>
                 <button class="button little" onClick={decide(r, false)}>
@@ -66,13 +66,13 @@ export function JoinRequests({ group }: { group: GetGroupResponse }) {
                     aria-haspopup="dialog"
                     onClick={() => void askBan(conversation_id, r.user_id!, ask)}
                   >
-                    {say.declineAndBan}
+                    {strings.declineAndBan}
                     {whom}
                   </button>
                 )}
               </p>
             </div>
-            <time class="small soft">{brief(r.at!)}</time>
+            <time class="small soft">{formatShortTime(r.at!)}</time>
           </li>
         );
       })}

@@ -1,20 +1,20 @@
 // Why somebody with a role or a restriction cannot write, and until when.
 
 import { rank, type Dialog } from '../store/dialog.ts';
-import { ahead, t } from '../i18n/index.ts';
-import { say } from './strings.ts';
+import { formatFutureTime, t } from '../i18n/index.ts';
+import { strings } from './strings.ts';
 
-export function WhyNot({ dialog: { info } }: { dialog: Dialog }) {
+export function RestrictionNotice({ dialog: { info } }: { dialog: Dialog }) {
   const { denies, until } = info?.custom_rights?.restriction ?? {};
   const why = denies?.includes('SEND')
     ? until
-      ? say.youAreRestrictedUntil(ahead(until))
-      : say.youAreRestricted
+      ? strings.youAreRestrictedUntil(formatFutureTime(until))
+      : strings.youAreRestricted
     : rank[info?.role ?? 'MEMBER'] < rank[info?.permissions?.send ?? 'MEMBER']
       ? t.onlyAdmins
       : info?.parent_id
-        ? say.tribeDenies
-        : say.yourRoleDenies;
+        ? strings.tribeDenies
+        : strings.yourRoleDenies;
   return (
     <p class="closed small soft" role="status">
       {why}

@@ -3,7 +3,7 @@
 import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../api/types.gen.ts';
 import { rank } from '../store/dialog.ts';
 
-export const everyday = [
+export const contentRights = [
   'SEND_IMAGES',
   'SEND_VIDEOS',
   'SEND_VOICE',
@@ -15,7 +15,7 @@ export const everyday = [
   'ORGANISE',
   'ADD_TO_ALBUMS',
 ] as const;
-export const ordinary = ['SEND', ...everyday, 'INVITE', 'PIN', 'CHANGE_INFO'] as const;
+export const memberRights = ['SEND', ...contentRights, 'INVITE', 'PIN', 'CHANGE_INFO'] as const;
 const moderating = [
   'APPROVE',
   'DELETE_MESSAGES',
@@ -25,13 +25,13 @@ const moderating = [
   'CHANGE_SETTINGS',
   'MANAGE_ROLES',
 ] as const;
-export const allRights = [...ordinary, ...moderating];
+export const allRights = [...memberRights, ...moderating];
 export type Right = (typeof allRights)[number];
 
 const ofTribes: Right[] = ['COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'];
 
-/** meant leaves out what means nothing in a conversation. */
-export const meant = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) =>
+/** applicableRights leaves out what means nothing in a conversation. */
+export const applicableRights = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) =>
   rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
 
 const moderates = (right: string) => (moderating as readonly string[]).includes(right);

@@ -3,18 +3,18 @@
 import { useSignal } from '@preact/signals';
 import type { CustomRole, GetGroupResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Choice, Name } from '../ui/rows.tsx';
+import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
-import { named, summary } from './moderation.tsx';
-import { allRights, difference, meant, type Right } from './rights.ts';
-import { say } from './strings.ts';
+import { rightNames, roleSummary } from './moderation.tsx';
+import { allRights, difference, applicableRights, type Right } from './rights.ts';
+import { strings } from './strings.ts';
 
 export function CustomRoles({ group }: { group: GetGroupResponse }) {
   return (
     <>
-      <p class="small soft above">{say.rolesSay}</p>
+      <p class="small soft above">{strings.rolesSay}</p>
       <ul class="card rows people">
         <li>
           <button
@@ -25,7 +25,7 @@ export function CustomRoles({ group }: { group: GetGroupResponse }) {
             <i class="face add">
               <Icon name="plus" />
             </i>
-            {say.newRole}
+            {strings.newRole}
           </button>
         </li>
         {group.roles?.map((role) => (
@@ -35,7 +35,7 @@ export function CustomRoles({ group }: { group: GetGroupResponse }) {
               aria-haspopup="dialog"
               onClick={() => openSheet(() => <Editor group={group} old={role} />)}
             >
-              <Name name={role.name!} hint={summary(role)} />
+              <RowLabel name={role.name!} hint={roleSummary(role)} />
               <Icon name="next" small />
             </button>
           </li>
@@ -59,7 +59,7 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
     e.preventDefault();
     busy.value = true;
     const request = { conversation_id, name, allows, denies };
-    (old.id ? post('Groups.ChangeRole', { ...request, role_id: old.id }) : post('Groups.CreateRole', request)).then(
+    (old.id ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id }) : enqueue('Groups.CreateRole', request)).then(
       closeSheet,
       (no: Error) => {
         busy.value = false;
@@ -69,25 +69,25 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
   };
   const remove = () =>
     confirm(
-      say.deleteRoleAsk(old.name!),
-      say.deleteRoleSays,
-      say.deleteRole,
-      () => void post('Groups.DeleteRole', { conversation_id, role_id: old.id }),
+      strings.deleteRoleAsk(old.name!),
+      strings.deleteRoleSays,
+      strings.deleteRole,
+      () => void enqueue('Groups.DeleteRole', { conversation_id, role_id: old.id }),
     );
   const among = [
-    ['usual', say.asUsual],
-    ['allowed', say.allowed],
-    ['denied', say.denied],
+    ['usual', strings.asUsual],
+    ['allowed', strings.allowed],
+    ['denied', strings.denied],
   ] as const;
   return (
-    <Sheet title={old.id ? say.editRole : say.newRole}>
+    <Sheet title={old.id ? strings.editRole : strings.newRole}>
       <form id="role" class="form scroll" onSubmit={save}>
         <label class="field">
           <input
             autofocus
             maxLength={32}
-            placeholder={say.roleName}
-            aria-label={say.roleName}
+            placeholder={strings.roleName}
+            aria-label={strings.roleName}
             dir="auto"
             value={name}
             onInput={(e) => {
@@ -96,10 +96,10 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
           />
         </label>
         <ul class="rows">
-          {meant(allRights, group).map((right) => (
-            <Choice
+          {applicableRights(allRights, group).map((right) => (
+            <Select
               key={right}
-              name={say.rights[right]}
+              name={strings.rights[right]}
               among={among}
               now={allows.includes(right) ? 'allowed' : denies.includes(right) ? 'denied' : 'usual'}
               set={group.rights?.includes(right) ? set(right) : undefined}
@@ -107,11 +107,11 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
           ))}
         </ul>
       </form>
-      <Outcome group={group} from={old} to={role.value} refused={refused.value} />
+      <ChangePreview group={group} from={old} to={role.value} refused={refused.value} />
       <footer class="ends">
         {old.id && (
           <button class="button bad" onClick={remove}>
-            {say.deleteRole}
+            {strings.deleteRole}
           </button>
         )}
         <button form="role" class="button main" disabled={busy.value || !name.trim()}>
@@ -122,8 +122,8 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
   );
 }
 
-/** Outcome says what saving would change. A role allows the subscribers of a channel nothing. */
-function Outcome({
+/** ChangePreview says what saving would change. A role allows the subscribers of a channel nothing. */
+function ChangePreview({
   group,
   from,
   to,
@@ -139,10 +139,10 @@ function Outcome({
   const admin = difference(group.permissions!, 'ADMIN', from, to);
   const lines = (
     [
-      ['gains', say.gains, member.gains],
-      ['loses', say.loses, member.loses],
-      ['gains', say.adminGains, admin.gains.filter((r) => !member.gains.includes(r))],
-      ['loses', say.adminLoses, admin.loses.filter((r) => !member.loses.includes(r))],
+      ['gains', strings.gains, member.gains],
+      ['loses', strings.loses, member.loses],
+      ['gains', strings.adminGains, admin.gains.filter((r) => !member.gains.includes(r))],
+      ['loses', strings.adminLoses, admin.loses.filter((r) => !member.loses.includes(r))],
     ] as const
   ).filter(([, , rights]) => rights.length);
   return (
@@ -150,10 +150,10 @@ function Outcome({
       {refused && <p class="wrong">{refused}</p>}
       {lines.map(([kind, says, rights]) => (
         <p key={says} class={kind}>
-          <b>{says}</b> {named(rights)}
+          <b>{says}</b> {rightNames(rights)}
         </p>
       ))}
-      {!lines.length && <p class="soft">{say.noChange}</p>}
+      {!lines.length && <p class="soft">{strings.noChange}</p>}
     </div>
   );
 }

@@ -2,13 +2,13 @@
 
 import type { Signal } from '@preact/signals';
 import type { GetGroupResponse, Role } from '../api/types.gen.ts';
-import { Choice, Rows, Switch } from '../ui/rows.tsx';
+import { Select, Rows, Switch } from '../ui/rows.tsx';
 import type { Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
 import { Dissolve } from './leave.tsx';
-import { everyday, meant } from './rights.ts';
-import { say } from './strings.ts';
+import { contentRights, applicableRights } from './rights.ts';
+import { strings } from './strings.ts';
 
 export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined> }) {
   const conversation_id = d.conversation_id!;
@@ -21,21 +21,21 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
     });
   };
   const change = (what: Partial<GetGroupResponse>, request: object = what) =>
-    show(what, post('Groups.Change', { conversation_id, ...request }));
+    show(what, enqueue('Groups.Change', { conversation_id, ...request }));
   const least: [Role, string][] = [
     ['MEMBER', channel ? t.subscribersTitle : t.everybody],
     ['ADMIN', t.admins],
     ['OWNER', t.onlyOwner],
   ];
   const who = (act: keyof typeof t.mayDo) => (
-    <Choice
+    <Select
       name={t.mayDo[act]}
       now={now.permissions?.[act] ?? 'MEMBER'}
       among={channel && act === 'send' ? least.slice(1) : least}
       set={(role) => change({ permissions: { ...now.permissions, [act]: role } }, { permissions: { [act]: role } })}
     />
   );
-  const withhold = (right: (typeof everyday)[number]) => (on: boolean) => {
+  const withhold = (right: (typeof contentRights)[number]) => (on: boolean) => {
     const withheld = [...(now.permissions?.withheld ?? []).filter((r) => r !== right), ...(on ? [] : [right])];
     change(
       { permissions: { ...now.permissions, withheld } },
@@ -54,16 +54,16 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
             name={t.signatures}
             hint={t.signaturesSays}
             on={Boolean(now.signatures)}
-            set={(on) => show({ signatures: on }, post('Channels.Change', { conversation_id, signatures: on }))}
+            set={(on) => show({ signatures: on }, enqueue('Channels.Change', { conversation_id, signatures: on }))}
           />
         )}
       </Rows>
-      <h2>{say.membersCan}</h2>
+      <h2>{strings.membersCan}</h2>
       <Rows>
-        {meant(channel ? ['REACT'] : everyday, now).map((right) => (
+        {applicableRights(channel ? ['REACT'] : contentRights, now).map((right) => (
           <Switch
             key={right}
-            name={say.rights[right]}
+            name={strings.rights[right]}
             on={!now.permissions?.withheld?.includes(right)}
             set={withhold(right)}
           />
@@ -81,8 +81,8 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
             />
             {now.join_rule !== 'OPEN' && (
               <Switch
-                name={say.byRequest}
-                hint={say.byRequestSays}
+                name={strings.byRequest}
+                hint={strings.byRequestSays}
                 on={now.join_rule === 'BY_REQUEST'}
                 set={(on) => change({ join_rule: on ? 'BY_REQUEST' : 'INVITED' })}
               />

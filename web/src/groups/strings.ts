@@ -1,7 +1,7 @@
 // The words of roles, requests, links and the admin log. They are loaded with their screens, in the language of the page.
 
-import { wordsFrom } from '../i18n/load.ts';
+import { loadStrings } from '../i18n/load.ts';
 import './moderation.css';
-import type { Words } from './i18n/en.ts';
+import type { Strings } from './i18n/en.ts';
 
-export const say = await wordsFrom<Words>((next) => import(`./i18n/${next}.ts`));
+export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));

@@ -3,10 +3,10 @@
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
-import { each } from '../store/per-conversation.ts';
-import { number, t } from '../i18n/index.ts';
+import { perConversation } from '../store/per-conversation.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 
-const known = each<ReadonlyMap<number, number>>(new Map());
+const known = perConversation<ReadonlyMap<number, number>>(new Map());
 
 /** wanted are the posts that have come onto the page and are asked for together. */
 const wanted = new Map<number, Set<number>>();
@@ -40,8 +40,8 @@ async function ask(conversation_id: number) {
   }
 }
 
-/** countAgain follows what was viewed now. */
-export const countAgain = (conversation: number) => {
+/** refreshViewCounts follows what was viewed now. */
+export const refreshViewCounts = (conversation: number) => {
   for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq);
 };
 
@@ -52,7 +52,7 @@ export function Views({ conversation, seq }: { conversation: number; seq: number
   return (
     <span class="views" title={t.viewed}>
       <Icon name="eye" small />
-      <span class="num">{n === undefined ? '' : number(n)}</span>
+      <span class="num">{n === undefined ? '' : formatNumber(n)}</span>
       <span class="sr"> {t.viewed}</span>
     </span>
   );

@@ -1,20 +1,20 @@
 // All words: those of the first load, and those of the screens that are loaded later. These
 // screens import `t` from here.
 
-import { also, type Language } from './index.ts';
+import { registerStrings, type Language } from './index.ts';
 import type { Text } from './en.ts';
-import type { Later } from './lazy/en.ts';
+import type { LazyStrings } from './lazy/en.ts';
 
 export * from './index.ts';
 
-const words: Record<Language, () => Promise<Later>> = {
+const words: Record<Language, () => Promise<LazyStrings>> = {
   en: async () => (await import('./lazy/en.ts')).en,
   ru: async () => (await import('./lazy/ru.ts')).ru,
   zh: async () => (await import('./lazy/zh.ts')).zh,
 };
 
-export let t: Text & Later;
+export let t: Text & LazyStrings;
 
-await also(async (next, first) => {
+await registerStrings(async (next, first) => {
   t = { ...first, ...(await words[next]()) };
 });

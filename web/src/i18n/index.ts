@@ -22,17 +22,17 @@ export const language = signal<Language>('en');
 
 const place = 'kith-language';
 
-type Load = (next: Language, first: Text) => Promise<unknown>;
-const later = new Set<Load>();
+type StringsLoader = (next: Language, first: Text) => Promise<unknown>;
+const later = new Set<StringsLoader>();
 
-/** also loads the words of screens that are not part of the first load: now, and whenever the language changes. */
-export function also(load: Load) {
+/** registerStrings loads the words of screens that are not part of the first load: now, and whenever the language changes. */
+export function registerStrings(load: StringsLoader) {
   later.add(load);
   return load(language.value, t);
 }
 
-/** speak changes the language, and remembers it on this device. */
-export async function speak(next: Language) {
+/** setLanguage changes the language, and remembers it on this device. */
+export async function setLanguage(next: Language) {
   const first = await words[next]();
   await Promise.all([...later].map((load) => load(next, first)));
   t = first;
@@ -45,8 +45,8 @@ export async function speak(next: Language) {
   }
 }
 
-/** preferred is the language that was chosen here, or the first of the browser's that Kith speaks. */
-export function preferred(): Language {
+/** preferredLanguage is the language that was chosen here, or the first of the browser's that Kith speaks. */
+export function preferredLanguage(): Language {
   let chosen: string | null = null;
   try {
     chosen = localStorage.getItem(place);
@@ -59,8 +59,8 @@ export function preferred(): Language {
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** format keeps a formatter for each name, because making one is slow. */
-export function format(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
+/** cachedFormatter keeps a formatter for each name, because making one is slow. */
+export function cachedFormatter(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
   const key = language.value + name;
   let f = formats.get(key);
   if (!f) formats.set(key, (f = new Intl.DateTimeFormat(language.value === 'en' ? 'en-GB' : language.value, options)));
@@ -70,46 +70,46 @@ export function format(at: number, name: string, options: Intl.DateTimeFormatOpt
 const day = (at: number) => new Date(at).setHours(0, 0, 0, 0);
 export const sameDay = (a: number, b: number) => day(a) === day(b);
 
-/** clock says when, within a day. */
-export const clock = (at: number) => format(at, 'clock', { hour: '2-digit', minute: '2-digit' });
+/** formatTime says when, within a day. */
+export const formatTime = (at: number) => cachedFormatter(at, 'clock', { hour: '2-digit', minute: '2-digit' });
 
-/** date says which day, with the year if it is another one. */
-export function date(at: number): string {
+/** formatDate says which day, with the year if it is another one. */
+export function formatDate(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days === 0) return t.today;
   if (days === 1) return t.yesterday;
   return new Date(at).getFullYear() === new Date().getFullYear()
-    ? format(at, 'day', { weekday: 'long', day: 'numeric', month: 'long' })
-    : format(at, 'year', { day: 'numeric', month: 'long', year: 'numeric' });
+    ? cachedFormatter(at, 'day', { weekday: 'long', day: 'numeric', month: 'long' })
+    : cachedFormatter(at, 'year', { day: 'numeric', month: 'long', year: 'numeric' });
 }
 
-/** brief says when in a list: the time, the day of the week, or the date. */
-export function brief(at: number): string {
+/** formatShortTime says when in a list: the time, the day of the week, or the date. */
+export function formatShortTime(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
-  if (days <= 0) return clock(at);
+  if (days <= 0) return formatTime(at);
   return days < 7
-    ? format(at, 'weekday', { weekday: 'short' })
-    : format(at, 'short', { day: 'numeric', month: 'short' });
+    ? cachedFormatter(at, 'weekday', { weekday: 'short' })
+    : cachedFormatter(at, 'short', { day: 'numeric', month: 'short' });
 }
 
-/** dated is like brief, with the year if it is another one. */
-export const dated = (at: number) =>
+/** formatShortDate is like brief, with the year if it is another one. */
+export const formatShortDate = (at: number) =>
   new Date(at).getFullYear() === new Date(serverNow()).getFullYear()
-    ? brief(at)
-    : format(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' });
+    ? formatShortTime(at)
+    : cachedFormatter(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' });
 
-/** ahead says when something is going to happen. */
-export function ahead(at: number): string {
+/** formatFutureTime says when something is going to happen. */
+export function formatFutureTime(at: number): string {
   const days = Math.round((day(at) - day(serverNow())) / 86_400_000);
-  if (days <= 0) return clock(at);
+  if (days <= 0) return formatTime(at);
   const time = { hour: '2-digit', minute: '2-digit' } as const;
   return days < 7
-    ? format(at, 'ahead', { weekday: 'short', ...time })
-    : format(at, 'far ahead', { day: 'numeric', month: 'short', ...time });
+    ? cachedFormatter(at, 'ahead', { weekday: 'short', ...time })
+    : cachedFormatter(at, 'far ahead', { day: 'numeric', month: 'short', ...time });
 }
 
-/** within says after how long: in 3 days. */
-export function within(seconds: number): string {
+/** formatRelative says after how long: in 3 days. */
+export function formatRelative(seconds: number): string {
   const hours = Math.round(seconds / 3600);
   return new Intl.RelativeTimeFormat(language.value, { numeric: 'always' }).format(
     hours < 24 ? hours : Math.round(hours / 24),
@@ -117,8 +117,8 @@ export function within(seconds: number): string {
   );
 }
 
-/** lasting says how long: 7 days, 1 year. */
-export function lasting(seconds: number): string {
+/** formatDuration says how long: 7 days, 1 year. */
+export function formatDuration(seconds: number): string {
   const units = [
     ['year', 365 * 86_400],
     ['day', 86_400],
@@ -130,23 +130,23 @@ export function lasting(seconds: number): string {
   return new Intl.NumberFormat(language.value, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / length);
 }
 
-/** months says how many: 6 months. */
-export const months = (n: number) =>
+/** formatMonths says how many: 6 months. */
+export const formatMonths = (n: number) =>
   new Intl.NumberFormat(language.value, { style: 'unit', unit: 'month', unitDisplay: 'long' }).format(n);
 
-/** moment says the day and the time. */
-export const moment = (at: number) => `${date(at)}, ${clock(at)}`;
+/** formatDateTime says the day and the time. */
+export const formatDateTime = (at: number) => `${formatDate(at)}, ${formatTime(at)}`;
 
-/** list joins names as the language does: a, b and c. As a `unit` they are only separated, which Russian would do by spaces. */
-export const list = (names: string[], type: Intl.ListFormatType = 'conjunction') =>
+/** formatList joins names as the language does: a, b and c. As a `unit` they are only separated, which Russian would do by spaces. */
+export const formatList = (names: string[], type: Intl.ListFormatType = 'conjunction') =>
   new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
 
-/** bytes says how much that is, in the units of the server's limits. */
-export function bytes(n: number): string {
+/** formatBytes says how much that is, in the units of the server's limits. */
+export function formatBytes(n: number): string {
   const unit = n < 2 ** 20 ? 0 : n < 2 ** 30 ? 1 : 2;
   const many = n && Math.max(n / 1024 ** (unit + 1), 0.1);
   return `${many.toLocaleString(language.value, { maximumFractionDigits: many < 10 ? 1 : 0 })} ${t.byteUnits[unit]}`;
 }
 
-/** number writes large numbers with separators. */
-export const number = (n: number) => n.toLocaleString(language.value);
+/** formatNumber writes large numbers with separators. */
+export const formatNumber = (n: number) => n.toLocaleString(language.value);

@@ -6,8 +6,8 @@ import known from './refusals.json';
 /** The longest sentence is tried first, because "you cannot %s" also fits many others. */
 const sentences = Object.entries(known).sort(([a], [b]) => b.length - a.length);
 
-/** translated returns a sentence that it does not know as it is. */
-export function translated(sentence: string, language: 'ru' | 'zh'): string {
+/** translateRefusal returns a sentence that it does not know as it is. */
+export function translateRefusal(sentence: string, language: 'ru' | 'zh'): string {
   for (const [format, words] of sentences) {
     const pattern = new RegExp(
       `^${format.replace(/%[.\d]*\w|[^\w ]/g, (part) => (part.length > 1 ? '(.+)' : `\\${part}`))}$`,

@@ -2,27 +2,27 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { ConsentEntry, ConsentItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Rows, Switch } from '../ui/rows.tsx';
+import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { meetings, offered, purpose as nearby } from '../nearby/state.ts';
+import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../nearby/state.ts';
 import { isMinor } from '../people/report-age.tsx';
-import { everyPage, mine, type Deed } from '../store/resource.ts';
-import { moment } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
+import { formatDateTime } from '../i18n/all.ts';
+import { strings } from './strings.ts';
 
-/** after is what is agreed when the person has changed their mind. */
-function after(there: readonly ConsentItem[], { method, request }: Deed): readonly ConsentItem[] {
+/** applyAction is what is agreed when the person has changed their mind. */
+function applyAction(there: readonly ConsentItem[], { method, request }: Action): readonly ConsentItem[] {
   if (method !== 'Consents.Give' && method !== 'Consents.Withdraw') return there;
   return there.map((c) => (c.purpose === request.purpose ? { ...c, given: method === 'Consents.Give' } : c));
 }
 
-export const consents = mine<readonly ConsentItem[]>({
+export const consents = userResource<readonly ConsentItem[]>({
   key: 'consents',
   first: [],
-  after,
+  after: applyAction,
   events: ['ConsentGiven', 'ConsentWithdrawn'],
   ask: async (call) => (await call('Consents.List', {})).consents ?? [],
 });
@@ -33,7 +33,7 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
 }
 
-const ofNearby = ({ purpose }: ConsentItem) => purpose === nearby || purpose === meetings || purpose === 'interests';
+const ofNearby = ({ purpose }: ConsentItem) => purpose === nearby || purpose === encountersPurpose || purpose === 'interests';
 const forAdults = (c: ConsentItem) =>
   ofNearby(c) || ['listed_page', 'recommendations', 'improve_assistants'].includes(c.purpose ?? '');
 
@@ -47,7 +47,7 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
         return (
           <Switch
             key={c.purpose}
-            {...wordsOf(c, say.wardPurposes)}
+            {...wordsOf(c, strings.wardPurposes)}
             on={chosen.includes(c.purpose!)}
             set={(on) => set(on ? [...others, c.purpose!] : others)}
           />
@@ -57,7 +57,7 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
 );
 
 export function Consents() {
-  const asked = consents.value.filter((c) => !forAdults(c) || (ofNearby(c) ? offered.value : !isMinor()) || c.given); // What is given can always be withdrawn.
+  const asked = consents.value.filter((c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given); // What is given can always be withdrawn.
   if (!asked.length) return null;
   const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
     void (
@@ -65,14 +65,14 @@ export function Consents() {
     ).catch(() => {}); // The page shows the server's sentence.
   return (
     <>
-      <h2>{say.yourConsent}</h2>
+      <h2>{strings.yourConsent}</h2>
       <Rows>
         {asked.map((c) => (
-          <Switch key={c.purpose} {...wordsOf(c, say.purposes)} on={Boolean(c.given)} set={(on) => set(c, on)} />
+          <Switch key={c.purpose} {...wordsOf(c, strings.purposes)} on={Boolean(c.given)} set={(on) => set(c, on)} />
         ))}
         <li>
-          <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(Ledger)}>
-            <Name name={say.ledger} hint={say.ledgerSays} />
+          <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(ConsentHistory)}>
+            <RowLabel name={strings.ledger} hint={strings.ledgerSays} />
             <span class="value">
               <Icon name="next" small />
             </span>
@@ -88,12 +88,12 @@ type Entry = ConsentEntry & { name: string };
 /** ledger returns everything that the person has ever agreed to or withdrawn, latest first. */
 async function ledger(): Promise<Entry[]> {
   const all = [
-    { purpose: 'terms', name: say.terms },
-    ...consents.value.map((c) => ({ purpose: c.purpose!, ...wordsOf(c, say.purposes) })),
+    { purpose: 'terms', name: strings.terms },
+    ...consents.value.map((c) => ({ purpose: c.purpose!, ...wordsOf(c, strings.purposes) })),
   ];
   const lists = await Promise.all(
     all.map(({ purpose, name }) =>
-      everyPage(async (cursor) => {
+      fetchAllPages(async (cursor) => {
         const { entries = [], cursor: next } = await call('Consents.History', { purpose, cursor });
         return { items: entries.map((e) => ({ ...e, name })), cursor: next };
       }),
@@ -102,32 +102,32 @@ async function ledger(): Promise<Entry[]> {
   return lists.flat().sort((a, b) => b.at! - a.at!);
 }
 
-function Ledger() {
+function ConsentHistory() {
   const entries = useSignal<Entry[] | undefined>(undefined);
   useEffect(() => {
-    if (open.value)
+    if (connected.value)
       ledger().then(
         (all) => {
           entries.value = all;
         },
         () => {},
       );
-  }, [open.value]);
+  }, [connected.value]);
   const did = (e: Entry) =>
-    e.given ? say.agreedTo(e.version ?? 0) : e.device_id ? say.withdrawn : say.withdrawnByGuardian;
+    e.given ? strings.agreedTo(e.version ?? 0) : e.device_id ? strings.withdrawn : strings.withdrawnByGuardian;
   return (
-    <Sheet title={say.ledger}>
+    <Sheet title={strings.ledger}>
       {entries.value?.length ? (
         <ul class="rows scroll" tabIndex={0}>
           {entries.value.map((e) => (
             <li>
-              <Name name={e.name} hint={did(e)} />
-              <time class="small soft">{moment(e.at!)}</time>
+              <RowLabel name={e.name} hint={did(e)} />
+              <time class="small soft">{formatDateTime(e.at!)}</time>
             </li>
           ))}
         </ul>
       ) : (
-        <p class="soft pad">{entries.value ? say.neverAgreed : !open.value && say.needsConnection}</p>
+        <p class="soft pad">{entries.value ? strings.neverAgreed : !connected.value && strings.needsConnection}</p>
       )}
     </Sheet>
   );

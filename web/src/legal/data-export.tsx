@@ -4,35 +4,35 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
-import { knock } from '../api/http.ts';
-import { open } from '../api/socket.ts';
-import { random, session } from '../api/session.ts';
+import { httpCall } from '../api/http.ts';
+import { connected } from '../api/socket.ts';
+import { randomId, session } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
-import { answer, copy } from '../profiles/export-state.ts';
-import { post, refusal } from '../store/outbox.ts';
-import { bytes, language, moment, t } from '../i18n/all.ts';
-import { Leaving } from './delete-account.tsx';
-import { say } from './strings.ts';
+import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
+import { formatBytes, language, formatDateTime, t } from '../i18n/all.ts';
+import { DeleteAccount } from './delete-account.tsx';
+import { strings } from './strings.ts';
 
-const stop = () => copy.does('Accounts.StopExport', {});
+const stop = () => exportState.does('Accounts.StopExport', {});
 
 const settle = () => {
-  answer();
+  dismissExportWarning();
   closeSheet();
 };
 
-/** askedElsewhere warns of a copy that another device has asked for. */
-export const askedElsewhere = ({ from }: ExportTimes) =>
+/** warnOfExport warns of a copy that another device has asked for. */
+export const warnOfExport = ({ from }: ExportTimes) =>
   openSheet(() => (
-    <Sheet title={say.copyAsked}>
-      <p class="soft pad">{say.copyAskedSays(moment(from!))}</p>
+    <Sheet title={strings.copyAsked}>
+      <p class="soft pad">{strings.copyAskedSays(formatDateTime(from!))}</p>
       <footer class="ends">
         <button class="button" onClick={settle}>
-          {say.itWasMe}
+          {strings.itWasMe}
         </button>
         <button class="button bad" onClick={() => void stop().then(signOutOthers, () => {})}>
-          {say.notMe}
+          {strings.notMe}
         </button>
       </footer>
     </Sheet>
@@ -40,16 +40,16 @@ export const askedElsewhere = ({ from }: ExportTimes) =>
 
 const signOutOthers = () =>
   confirm(
-    say.copyStopped,
-    say.copyStoppedSays,
+    strings.copyStopped,
+    strings.copyStoppedSays,
     t.signOutOthers,
-    () => void post('Devices.SignOut', { all_others: true }).catch(() => {}),
+    () => void enqueue('Devices.SignOut', { all_others: true }).catch(() => {}),
   );
 
-export const takenByOperator = (at: number) =>
+export const warnOfOperatorExport = (at: number) =>
   openSheet(() => (
-    <Sheet title={say.copyTaken}>
-      <p class="soft pad">{say.copyTakenSays(moment(at))}</p>
+    <Sheet title={strings.copyTaken}>
+      <p class="soft pad">{strings.copyTakenSays(formatDateTime(at))}</p>
       <footer class="ends">
         <button class="button" onClick={settle}>
           {t.understood}
@@ -84,25 +84,25 @@ async function download(arrived: (size: number) => void) {
 /** No timer of a browser takes longer. */
 const longest = 2 ** 31 - 1;
 
-/** Copy is a card with what can be done next. */
-export const Copy = () => (
+/** DataExport is a card with what can be done next. */
+export const DataExport = () => (
   <Card
-    now={copy.value}
-    online={open.value}
-    refresh={copy.refresh}
-    does={(method) => void copy.does(method, {}).then(copy.refresh, () => {})}
+    now={exportState.value}
+    online={connected.value}
+    refresh={exportState.refresh}
+    does={(method) => void exportState.does(method, {}).then(exportState.refresh, () => {})}
     fails={(why) => {
-      refusal.value = why;
+      lastError.value = why;
     }}
   />
 );
 
-/** CopyByDoor is the same for people who may not open a socket. Their rights do not depend on that. */
-export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
+/** DataExportOverHttp is the same for people who may not open a socket. Their rights do not depend on that. */
+export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   const now = useSignal<GetExportResponse | undefined>(undefined);
   const failed = (no: Error) => fails(no.message || t.notLoadedWhy);
   const refresh = () =>
-    void knock('Accounts.GetExport', {}).then((reply) => {
+    void httpCall('Accounts.GetExport', {}).then((reply) => {
       now.value = reply;
     }, failed);
   useEffect(refresh, []);
@@ -112,7 +112,7 @@ export function CopyByDoor({ fails }: Pick<Props, 'fails'>) {
         now={now.value}
         online
         refresh={refresh}
-        does={(method) => void knock(method, { request_id: random() }).then(refresh, failed)}
+        does={(method) => void httpCall(method, { request_id: randomId() }).then(refresh, failed)}
         fails={fails}
       />
     )
@@ -141,49 +141,49 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
     download((size) => {
       arrived.value = size;
     })
-      .catch((e: Error) => fails(e.message || say.copyBroken))
+      .catch((e: Error) => fails(e.message || strings.copyBroken))
       .finally(() => {
         arrived.value = -1;
       });
   };
   return (
-    <section class="card data" aria-label={say.yourData}>
-      <h2>{say.yourData}</h2>
+    <section class="card data" aria-label={strings.yourData}>
+      <h2>{strings.yourData}</h2>
       <p class="small soft" aria-live="polite">
         {arrived.value >= 0
-          ? say.copyArrives(bytes(arrived.value))
+          ? strings.copyArrives(formatBytes(arrived.value))
           : ready
-            ? say.copyReady(moment(times.until!))
+            ? strings.copyReady(formatDateTime(times.until!))
             : times
-              ? say.copyWaits(moment(times.from!))
+              ? strings.copyWaits(formatDateTime(times.from!))
               : again
-                ? say.copyAgain(moment(again))
-                : say.yourDataSays}
+                ? strings.copyAgain(formatDateTime(again))
+                : strings.yourDataSays}
       </p>
       <div>
         {ready ? (
           <button class="button little main" disabled={!online || arrived.value >= 0} onClick={save}>
             <Icon name="take" small />
-            {say.download}
+            {strings.download}
           </button>
         ) : (
           !times && (
             <button class="button little" disabled={!online || Boolean(again)} onClick={() => does('Accounts.Export')}>
               <Icon name="take" small />
-              {say.getCopy}
+              {strings.getCopy}
             </button>
           )
         )}
         {times && arrived.value < 0 && (
           <button class="button little" onClick={() => does('Accounts.StopExport')}>
-            {say.stopCopy}
+            {strings.stopCopy}
           </button>
         )}
         <button
           class="button little bad"
-          onClick={() => void import('../accounts/credentials.ts').then((m) => m.confirmed(() => openSheet(Leaving)))}
+          onClick={() => void import('../accounts/credentials.ts').then((m) => m.withReauthentication(() => openSheet(DeleteAccount)))}
         >
-          {say.deleteAccount}
+          {strings.deleteAccount}
         </button>
       </div>
     </section>

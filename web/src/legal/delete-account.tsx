@@ -2,34 +2,34 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { dropCookie, knock } from '../api/http.ts';
-import { call, hangUp, open, type Refused } from '../api/socket.ts';
-import { forget } from '../api/session.ts';
+import { dropCookie, httpCall } from '../api/http.ts';
+import { call, disconnect, connected, type ApiError } from '../api/socket.ts';
+import { clearSession } from '../api/session.ts';
 import type { DeletionPolicyResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { deleted } from '../profiles/close-codes.ts';
-import { endPush } from '../push/entry.ts';
+import { deletedRoute } from '../profiles/close-codes.ts';
+import { stopPush } from '../push/entry.ts';
 import { erase } from '../store/persist.ts';
 import { me } from '../store/state.ts';
-import { lasting, t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { formatDuration, t } from '../i18n/all.ts';
+import { strings } from './strings.ts';
 
 /** leave removes the person from this device, too. The quiet page that follows has nothing of them. */
 async function leave() {
-  hangUp();
-  await endPush();
+  disconnect();
+  await stopPush();
   await dropCookie();
-  forget();
+  clearSession();
   await erase();
-  location.replace(location.pathname + deleted);
+  location.replace(location.pathname + deletedRoute);
   location.reload();
 }
 
 /** A suspended person has no socket. Others use it, so that the reply comes before the server closes it. */
-const ask = () => (open.value ? call : knock);
+const ask = () => (connected.value ? call : httpCall);
 
-export function Leaving() {
+export function DeleteAccount() {
   const means = useSignal<DeletionPolicyResponse | undefined>(undefined);
   const typed = useSignal('');
   const refused = useSignal('');
@@ -39,7 +39,7 @@ export function Leaving() {
       (m) => {
         means.value = m;
       },
-      (no: Refused) => {
+      (no: ApiError) => {
         refused.value = no.message || t.notLoadedWhy;
       },
     );
@@ -50,31 +50,31 @@ export function Leaving() {
     busy.value = true;
     ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
       .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a delay, the server says next what the person can do.
-      .catch((no: Refused) => {
+      .catch((no: ApiError) => {
         refused.value = no.message || t.notLoadedWhy;
         busy.value = false;
       });
   };
   return (
-    <Sheet title={say.deleteAccount}>
+    <Sheet title={strings.deleteAccount}>
       <form class="form" onSubmit={go}>
         <ul class="hidden small">
-          {[...say.goes, ...(messages ? [say.messagesGo] : [])].map((what) => (
+          {[...strings.goes, ...(messages ? [strings.messagesGo] : [])].map((what) => (
             <li key={what}>
               <Icon name="bin" small />
               {what}
             </li>
           ))}
-          {[...(messages ? [] : [say.messagesStay]), ...say.stays].map((what) => (
+          {[...(messages ? [] : [strings.messagesStay]), ...strings.stays].map((what) => (
             <li key={what} class="soft">
               <Icon name="check" small />
               {what}
             </li>
           ))}
         </ul>
-        <p class="small">{seconds ? say.backFor(lasting(seconds)) : say.noWayBack}</p>
+        <p class="small">{seconds ? strings.backFor(formatDuration(seconds)) : strings.noWayBack}</p>
         <p class="small soft" id="own-id">
-          {say.typeYourId(me.value)}
+          {strings.typeYourId(me.value)}
         </p>
         <label class="field">
           <input
@@ -98,7 +98,7 @@ export function Leaving() {
             {t.cancel}
           </button>
           <button class="button bad" disabled={!means.value || busy.value || typed.value.trim() !== me.value}>
-            {say.deleteAccount}
+            {strings.deleteAccount}
           </button>
         </footer>
       </form>

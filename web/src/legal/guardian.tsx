@@ -3,17 +3,17 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { GuardianItem, InviteGuardianResponse } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { post, refusal } from '../store/outbox.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
-import { moment, t } from '../i18n/all.ts';
+import { onEvent } from '../store/sync.ts';
+import { formatDateTime, t } from '../i18n/all.ts';
 import { age } from '../people/report-age.tsx';
 import { WardPurposes } from './consents.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** wards are the children whom the person allows it; undefined: this server needs no guardians, or the person is no adult. */
 const wards = signal<readonly GuardianItem[] | undefined>(undefined);
@@ -31,8 +31,8 @@ async function ask() {
 /** useWards returns them, and asks for them when a page opens. */
 export function useWards() {
   useEffect(() => {
-    if (open.value) void ask().catch(() => {});
-  }, [open.value, age.value]);
+    if (connected.value) void ask().catch(() => {});
+  }, [connected.value, age.value]);
   return wards.value;
 }
 
@@ -40,7 +40,7 @@ export function useWards() {
 export function Guardian() {
   const given = useSignal<InviteGuardianResponse | undefined>(undefined);
   const invite = () =>
-    void post('Guardians.Invite', { renew: !!given.value }).then(
+    void enqueue('Guardians.Invite', { renew: !!given.value }).then(
       (code) => {
         given.value = code;
       },
@@ -48,7 +48,7 @@ export function Guardian() {
     );
   useEffect(
     () =>
-      hear((event) => {
+      onEvent((event) => {
         if (event.type === 'GuardianChanged') void ask().catch(() => {});
       }),
     [],
@@ -58,22 +58,22 @@ export function Guardian() {
   }, [guardian.value]);
   const id = guardian.value ?? '';
   return (
-    <Sheet title={say.yourGuardian}>
+    <Sheet title={strings.yourGuardian}>
       <div class="form scroll">
         <ul class="rows people">
           <li>
-            <PersonFace id={id} size={36} />
+            <PersonAvatar id={id} size={36} />
             <b class="grow cut" dir="auto">
               {nameOf(person(id))}
             </b>
           </li>
         </ul>
-        <p class="soft">{given.value ? say.needGuardianSays : say.otherGuardianSays}</p>
+        <p class="soft">{given.value ? strings.needGuardianSays : strings.otherGuardianSays}</p>
         <div aria-live="polite">
           {given.value && (
             <>
               <p class="code">{given.value.code}</p>
-              <p class="small soft">{say.codeUntil(moment(given.value.expires_at!))}</p>
+              <p class="small soft">{strings.codeUntil(formatDateTime(given.value.expires_at!))}</p>
             </>
           )}
         </div>
@@ -82,7 +82,7 @@ export function Guardian() {
             {t.close}
           </button>
           <button class="button main" onClick={invite}>
-            {given.value ? say.newCode : say.otherGuardian}
+            {given.value ? strings.newCode : strings.otherGuardian}
           </button>
         </footer>
       </div>
@@ -103,23 +103,23 @@ export function Wards() {
         whose.value = (await call('Guardians.Show', { code: code.value.trim() })).user_id ?? '';
         return;
       }
-      await post('Guardians.Accept', { code: code.value.trim(), purposes: purposes.value });
+      await enqueue('Guardians.Accept', { code: code.value.trim(), purposes: purposes.value });
       await ask();
       openSheet(Wards);
       code.value = whose.value = '';
       purposes.value = [];
     } catch (no) {
-      refused.value = (no as Refused).message;
-      refusal.value = ''; // It is said here.
+      refused.value = (no as ApiError).message;
+      lastError.value = ''; // It is said here.
     }
   };
   const allow = (user_id: string, purposes: string[]) => {
     wards.value = wards.value?.map((w) => (w.user_id === user_id ? { ...w, purposes } : w));
-    post('Guardians.Allow', { user_id, purposes }).catch(ask); // The page shows the server's sentence.
+    enqueue('Guardians.Allow', { user_id, purposes }).catch(ask); // The page shows the server's sentence.
   };
-  const end = (user_id: string) => void post('Guardians.Withdraw', { user_id }).then(ask, () => {});
+  const end = (user_id: string) => void enqueue('Guardians.Withdraw', { user_id }).then(ask, () => {});
   return (
-    <Sheet title={say.allowChild}>
+    <Sheet title={strings.allowChild}>
       <form class="form" onSubmit={(e) => void go(e)}>
         <label class="field">
           <input
@@ -127,8 +127,8 @@ export function Wards() {
             autocomplete="off"
             autocapitalize="none"
             spellcheck={false}
-            placeholder={say.childCode}
-            aria-label={say.childCode}
+            placeholder={strings.childCode}
+            aria-label={strings.childCode}
             value={code.value}
             onInput={(e) => {
               code.value = e.currentTarget.value;
@@ -138,8 +138,8 @@ export function Wards() {
         </label>
         {whose.value && (
           <p>
-            <b dir="auto">{say.whoseCode(nameOf(person(whose.value)))}</b>{' '}
-            <span class="soft">{say.allowChildSays}</span>
+            <b dir="auto">{strings.whoseCode(nameOf(person(whose.value)))}</b>{' '}
+            <span class="soft">{strings.allowChildSays}</span>
           </p>
         )}
         {whose.value && (
@@ -159,12 +159,12 @@ export function Wards() {
           wards.value?.map(({ user_id = '', purposes = [] }) => (
             <ul key={user_id} class="rows people" aria-label={nameOf(person(user_id))}>
               <li>
-                <PersonFace id={user_id} size={36} />
+                <PersonAvatar id={user_id} size={36} />
                 <b class="grow cut" dir="auto">
                   {nameOf(person(user_id))}
                 </b>
                 <button type="button" class="button little" onClick={() => end(user_id)}>
-                  {say.takeBack}
+                  {strings.takeBack}
                 </button>
               </li>
               <WardPurposes chosen={purposes} set={(chosen) => allow(user_id, chosen)} />
@@ -175,7 +175,7 @@ export function Wards() {
             {t.close}
           </button>
           <button class="button main" disabled={!code.value.trim()}>
-            {whose.value ? say.allow : t.continue}
+            {whose.value ? strings.allow : t.continue}
           </button>
         </footer>
       </form>

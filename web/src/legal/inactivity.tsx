@@ -1,9 +1,9 @@
 // What becomes of the account if its owner no longer comes.
 
-import { Choice, Rows } from '../ui/rows.tsx';
-import { mine } from '../store/resource.ts';
-import { lasting, months } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { Select, Rows } from '../ui/rows.tsx';
+import { userResource } from '../store/resource.ts';
+import { formatDuration, formatMonths } from '../i18n/all.ts';
+import { strings } from './strings.ts';
 
 /** How many days the months that can be chosen have. */
 const choices = [
@@ -20,7 +20,7 @@ interface Account {
   default_idle_days?: number;
 }
 
-const account = mine<Account | undefined>({
+const account = userResource<Account | undefined>({
   key: 'account',
   first: undefined,
   events: [],
@@ -31,18 +31,18 @@ const account = mine<Account | undefined>({
       : there,
 });
 
-export function Idle() {
+export function InactivitySetting() {
   if (!account.value) return null;
   const { idle_days: now = 0, default_idle_days: usual = 0 } = account.value;
   const usually = choices.some(([days]) => days === usual)
     ? []
-    : [[usual, usual ? lasting(usual * 86_400) : say.idleNever] as const];
-  const among = [...choices.map(([days, n]) => [days, months(n)] as const), ...usually];
+    : [[usual, usual ? formatDuration(usual * 86_400) : strings.idleNever] as const];
+  const among = [...choices.map(([days, n]) => [days, formatMonths(n)] as const), ...usually];
   return (
     <Rows>
-      <Choice
-        name={say.idle}
-        hint={say.idleSays}
+      <Select
+        name={strings.idle}
+        hint={strings.idleSays}
         now={now}
         among={among}
         set={(days) => void account.does('Accounts.SetIdleDays', { days }).catch(() => {})}

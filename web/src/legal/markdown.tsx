@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 
-/** Marked is a text in the part of Markdown that terms are written in. */
-export const Marked = ({ text }: { text: string }) => (
+/** Markdown is a text in the part of Markdown that terms are written in. */
+export const Markdown = ({ text }: { text: string }) => (
   <div class="marked" dir="auto">
     {text
       .trim()

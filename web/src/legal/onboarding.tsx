@@ -2,15 +2,15 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { knock } from '../api/http.ts';
-import type { Refused } from '../api/socket.ts';
-import { random } from '../api/session.ts';
+import { httpCall } from '../api/http.ts';
+import type { ApiError } from '../api/socket.ts';
+import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { signOut } from '../profiles/storage.tsx';
-import { language, moment, t } from '../i18n/all.ts';
-import { CopyByDoor } from './data-export.tsx';
-import { Accept } from './terms.tsx';
-import { say } from './strings.ts';
+import { language, formatDateTime, t } from '../i18n/all.ts';
+import { DataExportOverHttp } from './data-export.tsx';
+import { AcceptTerms } from './terms.tsx';
+import { strings } from './strings.ts';
 
 /** Each step has what its page shows. */
 type Step =
@@ -28,22 +28,22 @@ async function next(): Promise<Step | undefined> {
     account_ends_at = 0,
     suspended_for = '',
     run_by: runBy = '',
-  } = await knock('Devices.Requirements', {});
+  } = await httpCall('Devices.Requirements', {});
   switch (is) {
     case 'BE_REINSTATED':
       return { is, runBy, reason: suspended_for };
     case 'KEEP_ACCOUNT':
       return { is, until: account_ends_at };
     case 'DECLARE_AGE':
-      return { is, country: Boolean((await knock('Ages.Get', {})).country_asked) };
+      return { is, country: Boolean((await httpCall('Ages.Get', {})).country_asked) };
     case 'HAVE_AGE_CHECKED':
-      return { is, runBy, until: (await knock('Ages.Get', {})).frozen_until ?? 0 };
+      return { is, runBy, until: (await httpCall('Ages.Get', {})).frozen_until ?? 0 };
     case 'BE_OLDER':
-      return { is, runBy, until: (await knock('Ages.Get', {})).refused_until ?? 0 };
+      return { is, runBy, until: (await httpCall('Ages.Get', {})).refused_until ?? 0 };
     case 'ACCEPT_TERMS':
-      return { is, terms: await knock('Terms.Get', { language: language.value }) };
+      return { is, terms: await httpCall('Terms.Get', { language: language.value }) };
     case 'HAVE_GUARDIAN': {
-      const { code = '', expires_at = 0 } = await knock('Guardians.Invite', { request_id: random() });
+      const { code = '', expires_at = 0 } = await httpCall('Guardians.Invite', { request_id: randomId() });
       return { is, code, until: expires_at };
     }
     default:
@@ -51,7 +51,7 @@ async function next(): Promise<Step | undefined> {
   }
 }
 
-export function Required() {
+export function RequiredSteps() {
   const now = useSignal<Step | undefined>(undefined);
   const refused = useSignal('');
   const go = (act: Promise<unknown>) => {
@@ -62,7 +62,7 @@ export function Required() {
         if (step) now.value = step;
         else location.reload();
       })
-      .catch((no: Refused) => {
+      .catch((no: ApiError) => {
         refused.value = no.message || t.notLoadedWhy;
       });
   };
@@ -70,19 +70,19 @@ export function Required() {
   const step = now.value;
   const runBy = step && 'runBy' in step && step.runBy && (
     <p class="soft">
-      {say.runBy} <bdi>{step.runBy}</bdi>
+      {strings.runBy} <bdi>{step.runBy}</bdi>
     </p>
   );
   const again = (
     <button class="button main" onClick={() => go(Promise.resolve())}>
-      {say.lookAgain}
+      {strings.lookAgain}
     </button>
   );
   return (
     <>
       {step?.is === 'BE_REINSTATED' && (
         <>
-          <h1>{say.suspended}</h1>
+          <h1>{strings.suspended}</h1>
           <p class="soft" dir="auto">
             {step.reason}
           </p>
@@ -92,13 +92,13 @@ export function Required() {
       )}
       {step?.is === 'KEEP_ACCOUNT' && (
         <>
-          <h1>{say.accountEnds}</h1>
-          <p class="soft">{say.accountEndsSays(moment(step.until))}</p>
+          <h1>{strings.accountEnds}</h1>
+          <p class="soft">{strings.accountEndsSays(formatDateTime(step.until))}</p>
           <button
             class="button main"
-            onClick={() => go(knock('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}
+            onClick={() => go(httpCall('Accounts.CancelDelete', { request_id: `keep ${Date.now()}` }))}
           >
-            {say.keepAccount}
+            {strings.keepAccount}
           </button>
         </>
       )}
@@ -106,54 +106,54 @@ export function Required() {
         <Age
           country={step.country}
           declare={(birth_date, country) =>
-            go(knock('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))
+            go(httpCall('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))
           }
         />
       )}
       {step?.is === 'HAVE_AGE_CHECKED' && (
         <>
-          <h1>{say.frozen}</h1>
-          <p class="soft">{say.frozenSays(moment(step.until))}</p>
+          <h1>{strings.frozen}</h1>
+          <p class="soft">{strings.frozenSays(formatDateTime(step.until))}</p>
           {runBy}
           {again}
         </>
       )}
       {step?.is === 'BE_OLDER' && (
         <>
-          <h1>{say.tooYoung}</h1>
-          <p class="soft">{step.until > 0 && say.askAgain(moment(step.until))}</p>
+          <h1>{strings.tooYoung}</h1>
+          <p class="soft">{step.until > 0 && strings.askAgain(formatDateTime(step.until))}</p>
           {runBy}
         </>
       )}
       {step?.is === 'ACCEPT_TERMS' && (
-        <Accept
+        <AcceptTerms
           terms={step.terms}
           accept={() =>
-            go(knock('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))
+            go(httpCall('Terms.Accept', { request_id: `terms ${step.terms.version}`, version: step.terms.version }))
           }
         />
       )}
       {step?.is === 'HAVE_GUARDIAN' && (
         <>
-          <h1>{say.needGuardian}</h1>
-          <p class="soft">{say.needGuardianSays}</p>
+          <h1>{strings.needGuardian}</h1>
+          <p class="soft">{strings.needGuardianSays}</p>
           <p class="code" aria-live="polite">
             {step.code}
           </p>
-          <p class="small soft">{say.codeUntil(moment(step.until))}</p>
+          <p class="small soft">{strings.codeUntil(formatDateTime(step.until))}</p>
           <button class="button main" onClick={() => location.reload()}>
-            {say.wasAllowed}
+            {strings.wasAllowed}
           </button>
           <button
             class="button plain"
-            onClick={() => go(knock('Guardians.Invite', { request_id: random(), renew: true }))}
+            onClick={() => go(httpCall('Guardians.Invite', { request_id: randomId(), renew: true }))}
           >
-            {say.newCode}
+            {strings.newCode}
           </button>
         </>
       )}
       {step && step.is !== 'KEEP_ACCOUNT' && (
-        <CopyByDoor
+        <DataExportOverHttp
           fails={(why) => {
             refused.value = why;
           }}
@@ -191,8 +191,8 @@ function Age({ country, declare }: { country: boolean; declare: (birth: string, 
   };
   return (
     <>
-      <h1>{say.whenBorn}</h1>
-      <p class="soft">{country ? say.onlyAgeGroupNoCountry : say.onlyAgeGroup}</p>
+      <h1>{strings.whenBorn}</h1>
+      <p class="soft">{country ? strings.onlyAgeGroupNoCountry : strings.onlyAgeGroup}</p>
       <form onSubmit={send}>
         <label class="field">
           <input
@@ -202,13 +202,13 @@ function Age({ country, declare }: { country: boolean; declare: (birth: string, 
             autofocus
             autocomplete="bday"
             max={new Date().toISOString().slice(0, 10)}
-            aria-label={say.birthDate}
+            aria-label={strings.birthDate}
           />
         </label>
         {country && (
           <label class="field">
-            <select name="country" required autocomplete="country" aria-label={say.whereYouLive}>
-              <option value="">{say.whereYouLive}</option>
+            <select name="country" required autocomplete="country" aria-label={strings.whereYouLive}>
+              <option value="">{strings.whereYouLive}</option>
               {countries().map(([code, name]) => (
                 <option key={code} value={code}>
                   {name}

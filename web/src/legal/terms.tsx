@@ -3,83 +3,83 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
-import { brief, language } from '../i18n/all.ts';
+import { formatShortTime, language } from '../i18n/all.ts';
 import { Consents } from './consents.tsx';
-import { Copy } from './data-export.tsx';
-import { Idle } from './inactivity.tsx';
-import { Marked } from './markdown.tsx';
-import { say } from './strings.ts';
+import { DataExport } from './data-export.tsx';
+import { InactivitySetting } from './inactivity.tsx';
+import { Markdown } from './markdown.tsx';
+import { strings } from './strings.ts';
 
 /** Terms is a page of the settings. */
 export function Terms() {
   const terms = useSignal<GetTermsResponse | undefined>(undefined);
   useEffect(() => {
-    if (open.value)
+    if (connected.value)
       call('Terms.Get', { language: language.value }).then(
         (r) => {
           terms.value = r;
         },
         () => {},
       );
-  }, [open.value]);
+  }, [connected.value]);
   const now = terms.value;
   return (
     <>
-      <Copy />
-      <Idle />
+      <DataExport />
+      <InactivitySetting />
       <Consents />
       {now?.version ? (
         <>
-          <Marked text={now.text ?? ''} />
-          {now.from ? <p class="small soft below">{say.termsSince(brief(now.from))}</p> : null}
+          <Markdown text={now.text ?? ''} />
+          {now.from ? <p class="small soft below">{strings.termsSince(formatShortTime(now.from))}</p> : null}
         </>
       ) : (
-        <p class="soft below">{now ? say.noTerms : !open.value && say.needsConnection}</p>
+        <p class="soft below">{now ? strings.noTerms : !connected.value && strings.needsConnection}</p>
       )}
-      <Register />
+      <ProcessorsLink />
     </>
   );
 }
 
-/** Register leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
-const Register = () => (
+/** ProcessorsLink leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
+const ProcessorsLink = () => (
   <p class="marked below">
     <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
-      {say.register}
+      {strings.register}
     </a>
   </p>
 );
 
-interface Asked {
+interface AcceptProps {
   terms: GetTermsResponse;
   accept: () => void;
 }
 
-/** Accept shows the text, or what has changed in it since the person accepted it. */
-export function Accept({ terms, accept }: Asked) {
+/** AcceptTerms shows the text, or what has changed in it since the person accepted it. */
+export function AcceptTerms({ terms, accept }: AcceptProps) {
   const whole = useSignal(!terms.changes?.length);
   return (
     <>
-      <h1>{whole.value ? say.readTerms : say.termsChanged}</h1>
-      <div class="card scroll terms" tabIndex={0} role="region" aria-label={say.terms}>
+      <h1>{whole.value ? strings.readTerms : strings.termsChanged}</h1>
+      <div class="card scroll terms" tabIndex={0} role="region" aria-label={strings.terms}>
         {whole.value ? (
-          <Marked text={terms.text ?? ''} />
+          <Markdown text={terms.text ?? ''} />
         ) : (
           terms.changes?.map(({ before, after }, i) => (
             <section key={i}>
               {before && (
                 <del>
-                  <Marked text={before} />
+                  <Markdown text={before} />
                 </del>
               )}
-              {after && <Marked text={after} />}
+              {after && <Markdown text={after} />}
             </section>
           ))
         )}
-        <Register />
+        <ProcessorsLink />
       </div>
       {!whole.value && (
         <button
@@ -88,11 +88,11 @@ export function Accept({ terms, accept }: Asked) {
             whole.value = true;
           }}
         >
-          {say.wholeText}
+          {strings.wholeText}
         </button>
       )}
       <button class="button main" onClick={accept}>
-        {say.accept}
+        {strings.accept}
       </button>
     </>
   );

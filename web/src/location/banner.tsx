@@ -3,43 +3,43 @@
 import { signal } from '@preact/signals';
 import type { OwnLiveResponseItem as Item } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { distance } from '../ui/map.tsx';
+import { formatDistance } from '../ui/map.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
-import { clock, t } from '../i18n/all.ts';
+import { onEvent } from '../store/sync.ts';
+import { formatTime, t } from '../i18n/all.ts';
 import './location.css';
-import { own } from './state.ts';
-import { stop, stopping, trouble } from './sender.ts';
+import { ownShares } from './state.ts';
+import { stop, stopping, locationError } from './sender.ts';
 import { shares, useShare } from './shares.ts';
-import { left, say, why } from './strings.ts';
+import { formatTimeLeft, strings, failureMessage } from './strings.ts';
 
-export const LiveStrip = () => (
+export const LiveBanner = () => (
   <aside class="lives" aria-label={t.liveLocation}>
-    {own.value.live?.map((item) => (
-      <One key={`${item.conversation_id}/${item.seq}`} item={item} />
+    {ownShares.value.live?.map((item) => (
+      <ShareRow key={`${item.conversation_id}/${item.seq}`} item={item} />
     ))}
     <Alert />
   </aside>
 );
 
-function One({ item }: { item: Item }) {
+function ShareRow({ item }: { item: Item }) {
   const [conversation, seq] = [item.conversation_id!, item.seq!];
   const chat = nameable(conversation);
   const share = useShare(conversation, seq);
   if (share === null) return null;
   const stops = stopping(conversation, seq);
-  const failure = item.here && trouble.value;
+  const failure = item.here && locationError.value;
   const unseen = share?.unseen && !stops;
   return (
     <p class={failure || unseen ? 'strip' : 'strip on-the-move'}>
-      <Icon name={failure || unseen ? 'warn' : 'pulse'} small />
+      <Icon name={failure || unseen ? 'warn' : 'activity'} small />
       <span class="grow">
-        <span>{say.sharing}</span>
+        <span>{strings.sharing}</span>
         <span class="cut">
-          {stops ? say.stopping : left(item.until!)}
+          {stops ? strings.stopping : formatTimeLeft(item.until!)}
           {chat && (
             <>
               {' '}
@@ -50,14 +50,14 @@ function One({ item }: { item: Item }) {
             </>
           )}
         </span>
-        {!item.here && <span>{say.elsewhere}</span>}
-        {failure && <span>{why(failure)}</span>}
+        {!item.here && <span>{strings.elsewhere}</span>}
+        {failure && <span>{failureMessage(failure)}</span>}
         <span role="status">
           {unseen && (
             <>
-              {say.unseen}{' '}
+              {strings.unseen}{' '}
               <button class="opener" aria-haspopup="dialog" onClick={openRule}>
-                {say.chooseWho}
+                {strings.chooseWho}
               </button>
             </>
           )}
@@ -65,7 +65,7 @@ function One({ item }: { item: Item }) {
       </span>
       {!stops && (
         <button class="button little" onClick={() => stop(conversation, seq)}>
-          {say.stop}
+          {strings.stop}
         </button>
       )}
     </p>
@@ -78,12 +78,12 @@ function nameable(conversation: number) {
   return chat?.settings?.hidden ? undefined : chat;
 }
 
-const openRule = async () => openSheet((await import('../people/privacy.tsx')).ruling('SEE_LIVE'));
+const openRule = async () => openSheet((await import('../people/privacy.tsx')).ruleSheet('SEE_LIVE'));
 
 /** came is the last one who has come near. It is shown until the person closes it, or that live location ends. */
 const came = signal<{ conversation: number; seqs: number[]; metres: number; at: number } | undefined>(undefined);
 
-hear((event) => {
+onEvent((event) => {
   if (event.type === 'CameNear')
     came.value = {
       conversation: event.conversation!,
@@ -104,12 +104,12 @@ export function Alert({ inside }: { inside?: number }) {
         <p class="strip">
           <Icon name="bell" small />
           <b class="grow">
-            {say.cameNear(
+            {strings.cameNear(
               near.conversation === inside || nameable(near.conversation)
                 ? nameOf(person(other.user_id!))
-                : say.somebody,
-              distance(near.metres / 1000, 2),
-              clock(near.at),
+                : strings.somebody,
+              formatDistance(near.metres / 1000, 2),
+              formatTime(near.at),
             )}
           </b>
           <button

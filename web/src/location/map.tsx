@@ -2,9 +2,9 @@
 // tell somebody else where everybody is.
 
 import { useRef } from 'preact/hooks';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { offset } from '../ui/geo.ts';
-import { Ruler, useSize } from '../ui/map.tsx';
+import { ScaleBar, useSize } from '../ui/map.tsx';
 import { isStale, type Share } from './shares.ts';
 
 /** The map shows at least so many m, and keeps so many px free for faces. The scale changes in steps, so that it mostly stands still. */
@@ -55,10 +55,10 @@ export function LiveMap({ list, label }: { list: readonly Share[]; label: string
               style={{ translate: `${px(at)[0]}px ${px(at)[1]}px` }}
             >
               {Boolean(share.point!.heading) && <i style={{ rotate: `${share.point!.heading}deg` }} />}
-              <PersonFace id={share.user_id!} size={30} />
+              <PersonAvatar id={share.user_id!} size={30} />
             </span>
           ))}
-          <Ruler perKm={perMetre * 1000} most={room / 2} />
+          <ScaleBar perKm={perMetre * 1000} most={room / 2} />
         </>
       )}
     </figure>

@@ -2,17 +2,17 @@
 // in the outbox: late, it would say where they were.
 
 import { computed, signal } from '@preact/signals';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { LivePoint, OwnLiveResponseItem as Item } from '../api/types.gen.ts';
-import { outbox, pending, post, shields } from '../store/outbox.ts';
-import { own } from './state.ts';
-import { due, rule, type Said } from './points.ts';
-import { forget, shares } from './shares.ts';
+import { outbox, pending, enqueue, isProtective } from '../store/outbox.ts';
+import { ownShares } from './state.ts';
+import { isDue, sendPolicy, type SentPoint } from './points.ts';
+import { removeShare, shares } from './shares.ts';
 
 export type Failure = 'denied' | 'noFix' | 'noService' | 'rough';
 
 /** A fix may take `patience` ms and be `age` ms old. The server takes none that is rougher than so many m. */
-const fixes = { patience: 20_000, age: 5000, roughest: 1500 };
+const fixes = { timeout: 20_000, age: 5000, roughest: 1500 };
 
 /** locate throws a Failure. Each point is a new fix: a browser gives none to a tab in the background, and an old one would lie. */
 export const locate = () =>
@@ -29,17 +29,17 @@ export const locate = () =>
               heading: Number.isFinite(heading) ? Math.round(heading!) || 360 : 0,
             }),
       (error) => reject(error.code === error.PERMISSION_DENIED ? 'denied' : 'noFix'),
-      { enableHighAccuracy: true, timeout: fixes.patience, maximumAge: fixes.age },
+      { enableHighAccuracy: true, timeout: fixes.timeout, maximumAge: fixes.age },
     );
   });
 
-/** trouble is why no point is sent. */
-export const trouble = signal<Failure | undefined>(undefined);
+/** locationError is why no point is sent. */
+export const locationError = signal<Failure | undefined>(undefined);
 
 /** stop uses the outbox. From the press on no point is sent, also if the server cannot be reached. */
 export const stop = (conversation: number, seq: number) =>
-  void post('Live.Stop', { conversation_id: conversation, seq }).then(
-    () => forget(conversation, seq),
+  void enqueue('Live.Stop', { conversation_id: conversation, seq }).then(
+    () => removeShare(conversation, seq),
     () => {},
   ); // The page shows a refusal.
 export const stopping = (conversation: number, seq: number) =>
@@ -49,7 +49,7 @@ const shareOf = (item: Item) => shares(item.conversation_id!).value.list.find((s
 
 /** reported needs the word of the chat, too: what this device has kept may have been stopped from another one. */
 const reported = computed(() =>
-  (open.value && !outbox.value.some(shields) ? (own.value.live ?? []) : []).filter(
+  (connected.value && !outbox.value.some(isProtective) ? (ownShares.value.live ?? []) : []).filter(
     (i) => i.here && shareOf(i) && !stopping(i.conversation_id!, i.seq!),
   ),
 );
@@ -62,15 +62,15 @@ tabs.onmessage = ({ data }) => {
 };
 const keyOf = (item: Item) => `${item.conversation_id}/${item.seq}`;
 
-export const nearOf = (item: Item) => chosen.value[keyOf(item)] ?? shareOf(item)?.near_m ?? 0;
+export const alertRadius = (item: Item) => chosen.value[keyOf(item)] ?? shareOf(item)?.near_m ?? 0;
 
-export function setNear(item: Item, metres: number) {
+export function setAlertRadius(item: Item, metres: number) {
   chosen.value = { ...chosen.value, [keyOf(item)]: metres };
   tabs.postMessage(chosen.value);
 }
 
 /** said is by chat, like the server's pace, which also drops the first point of a new live location. */
-const said = new Map<number, Said & { seq: number; near: number }>();
+const said = new Map<number, SentPoint & { seq: number; near: number }>();
 const asked = { at: 0, running: false };
 
 /** waits says that a live location cannot wait for its next point. One that has none may have lost it to another tab's pace. */
@@ -78,32 +78,32 @@ function waits(item: Item): boolean {
   const last = said.get(item.conversation_id!);
   return (
     !last ||
-    ((last.seq !== item.seq || last.near !== nearOf(item) || !shareOf(item)?.point) &&
-      Date.now() - last.at >= rule.pace)
+    ((last.seq !== item.seq || last.near !== alertRadius(item) || !shareOf(item)?.point) &&
+      Date.now() - last.at >= sendPolicy.pace)
   );
 }
 
 async function report() {
-  const urgent = !trouble.value && reported.value.some(waits);
-  if (!reported.value.length) trouble.value = undefined;
-  if (asked.running || !reported.value.length || (!urgent && Math.abs(Date.now() - asked.at) < rule.soonest)) return;
+  const urgent = !locationError.value && reported.value.some(waits);
+  if (!reported.value.length) locationError.value = undefined;
+  if (asked.running || !reported.value.length || (!urgent && Math.abs(Date.now() - asked.at) < sendPolicy.soonest)) return;
   asked.running = true;
   const point = await locate().catch((why: Failure) => {
-    trouble.value = why;
+    locationError.value = why;
   });
   Object.assign(asked, { at: Date.now(), running: false });
   if (!point) return;
-  trouble.value = undefined;
+  locationError.value = undefined;
   for (const item of reported.value) {
     // As it is now: they may have stopped meanwhile.
     const [conversation_id, seq] = [item.conversation_id!, item.seq!];
-    const [last, next] = [said.get(conversation_id), { point, near: nearOf(item), at: asked.at, seq }];
-    if (!waits(item) && !(last?.seq === seq && due(last, next))) continue;
+    const [last, next] = [said.get(conversation_id), { point, near: alertRadius(item), at: asked.at, seq }];
+    if (!waits(item) && !(last?.seq === seq && isDue(last, next))) continue;
     said.set(conversation_id, next);
     call('Live.Move', { conversation_id, seq, point, near_m: next.near }).catch(() => {}); // The next point follows within a minute.
   }
 }
 
-/** glance is how often the page looks whether a point is wanted, in ms. */
-const glance = 500;
-setInterval(() => void report(), glance);
+/** pollInterval is how often the page looks whether a point is wanted, in ms. */
+const pollInterval = 500;
+setInterval(() => void report(), pollInterval);

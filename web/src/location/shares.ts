@@ -2,11 +2,11 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { LiveItem, LivePoint } from '../api/types.gen.ts';
-import { each } from '../store/per-conversation.ts';
-import { hear } from '../store/sync.ts';
+import { perConversation } from '../store/per-conversation.ts';
+import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 
 /** A Share has the points that this page has seen, the newest last: without a map, they are what shows a movement. */
@@ -16,7 +16,7 @@ export interface Share extends LiveItem {
 }
 
 /** Of the messages up to `through`, those that are not in the list have ended. */
-export const shares = each<{ list: readonly Share[]; through: number }>({ list: [], through: 0 });
+export const shares = perConversation<{ list: readonly Share[]; through: number }>({ list: [], through: 0 });
 
 /** longestTrail is five minutes of somebody who moves. */
 const longestTrail = 30;
@@ -26,7 +26,7 @@ const heard = { count: 0, last: new Map<string, number>() };
 
 async function ask(conversation: number, through: number) {
   const before = heard.count;
-  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: Refused) => {
+  const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: ApiError) => {
     if (no.code !== 'not_found' && no.code !== 'denied') throw no;
     return { live: [] }; // They are no longer there.
   });
@@ -59,21 +59,21 @@ const wanted = new Map<number, number>();
 
 function refresh(conversation: number, through = 0) {
   if (!wanted.size)
-    setTimeout(paced, 0, () => {
-      for (const one of wanted) if (open.value) ask(...one).catch(() => {});
+    setTimeout(throttled, 0, () => {
+      for (const one of wanted) if (connected.value) ask(...one).catch(() => {});
       wanted.clear();
     }); // The next minute asks again.
   wanted.set(conversation, Math.max(wanted.get(conversation) ?? 0, through));
 }
 
-export function forget(conversation: number, seq: number) {
+export function removeShare(conversation: number, seq: number) {
   const there = shares(conversation);
   heard.last.set(`${conversation}/${seq}`, Infinity);
   there.value = { ...there.value, list: there.value.list.filter((s) => s.seq !== seq) };
 }
 
-hear((event) => {
-  if (event.type === 'LiveEnded') forget(event.conversation!, event.body.seq!);
+onEvent((event) => {
+  if (event.type === 'LiveEnded') removeShare(event.conversation!, event.body.seq!);
   if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged')
     for (const conversation of shown.keys()) refresh(conversation); // For `unseen`.
   if (event.type !== 'LiveMoved') return;
@@ -91,22 +91,22 @@ hear((event) => {
 /** shown counts the parts of the screen that show each chat's live locations. */
 const shown = new Map<number, number>();
 
-/** minute is read by whatever says a time that passes. */
-export const minute = signal(0);
+/** minuteTick is read by whatever says a time that passes. */
+export const minuteTick = signal(0);
 
 /** staleAfter is the age in ms from which a point says where somebody was. The server no longer compares it either. */
 const staleAfter = 3 * 60_000;
 
 export function isStale(share: Share): boolean {
-  void minute.value;
+  void minuteTick.value;
   return serverNow() - share.at! >= staleAfter;
 }
 
 setInterval(() => {
-  minute.value++;
+  minuteTick.value++;
   for (const [conversation, there] of shares.all()) {
     if (!shown.has(conversation)) there.value = { list: [], through: 0 };
-    else if (!open.value)
+    else if (!connected.value)
       there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
     else if (there.value.list.length) refresh(conversation); // Signals may be lost.
   }
@@ -125,6 +125,6 @@ export function useShare(conversation: number, seq: number): Share | null | unde
   }, [conversation]);
   useEffect(() => {
     if (share !== null) refresh(conversation, seq);
-  }, [conversation, seq, open.value, share === undefined && minute.value]);
+  }, [conversation, seq, connected.value, share === undefined && minuteTick.value]);
   return share;
 }

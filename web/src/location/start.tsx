@@ -2,27 +2,27 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open, Refused } from '../api/socket.ts';
+import { call, connected, ApiError } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Choice, Name, Rows } from '../ui/rows.tsx';
+import { Select, RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { lastSeq } from '../store/log.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
-import { lasting, t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/all.ts';
 import './location.css';
-import { own, purpose } from './state.ts';
+import { ownShares, purpose } from './state.ts';
 import { locate, type Failure } from './sender.ts';
-import { say, why } from './strings.ts';
+import { strings, failureMessage } from './strings.ts';
 
 /** version is that of the consent for which the words were written. */
 const version = 1;
 const times = [15 * 60, 3600, 8 * 3600, 24 * 3600];
 
-export function Start({ dialog: d }: { dialog: Dialog }) {
+export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const most = own.value.max_seconds ?? 0;
+  const most = ownShares.value.max_seconds ?? 0;
   const seconds = useSignal(times[0]!);
   const [asking, busy, trouble] = [useSignal(false), useSignal(false), useSignal('')];
   const wanted = useRef(true); // A fix that comes after the sheet was closed is not used.
@@ -36,15 +36,15 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
   const attempt = (work: () => Promise<unknown>) => async () => {
     if (busy.value) return;
     [busy.value, trouble.value] = [true, ''];
-    await work().catch((no: Failure | Refused) => {
-      trouble.value = no instanceof Refused ? no.message : why(no);
+    await work().catch((no: Failure | ApiError) => {
+      trouble.value = no instanceof ApiError ? no.message : failureMessage(no);
     });
     busy.value = false;
   };
   const send = attempt(async () => {
     const { latitude, longitude, accuracy_m } = await locate();
     if (!wanted.current) return;
-    void post(
+    void enqueue(
       'Messages.Send',
       { conversation_id, content: { location: { latitude, longitude, accuracy_m } } },
       { since: lastSeq(log(conversation_id).value) ?? 0 },
@@ -53,7 +53,7 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
   });
   // It never waits in the outbox: it would begin at a time that they have not chosen.
   const share = attempt(async () => {
-    if (!open.value) throw new Refused('lost', say.offline);
+    if (!connected.value) throw new ApiError('lost', strings.offline);
     if (asking.value) await call('Consents.Give', { purpose, version });
     else if (!(await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given))
       return void (asking.value = true);
@@ -65,14 +65,14 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
 
   const status = (
     <p class={`fixing small ${trouble.value ? 'failed' : 'soft'}`} role="status">
-      {trouble.value || (busy.value && say.locating)}
+      {trouble.value || (busy.value && strings.locating)}
     </p>
   );
   if (asking.value) {
     return (
-      <Sheet key="consent" title={say.consentAsk}>
+      <Sheet key="consent" title={strings.consentAsk}>
         <div class="pad scroll agreeing" tabIndex={0}>
-          {say.consentSays.map((text, i) => (
+          {strings.consentSays.map((text, i) => (
             <p key={text} class={i ? 'soft' : ''}>
               {text}
             </p>
@@ -84,7 +84,7 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
             {t.cancel}
           </button>
           <button class="button main" onClick={share}>
-            {say.agree}
+            {strings.agree}
           </button>
         </footer>
       </Sheet>
@@ -97,7 +97,7 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
           <li>
             <button class="wide" onClick={send}>
               <Icon name="place" />
-              <Name name={say.sendHere} hint={say.sendHereSays} />
+              <RowLabel name={strings.sendHere} hint={strings.sendHereSays} />
             </button>
           </li>
         </Rows>
@@ -106,13 +106,13 @@ export function Start({ dialog: d }: { dialog: Dialog }) {
             <li>
               <button class="wide" onClick={share}>
                 <Icon name="pulse" />
-                <Name name={say.share(lasting(seconds.value))} hint={say.shareSays} />
+                <RowLabel name={strings.share(formatDuration(seconds.value))} hint={strings.shareSays} />
               </button>
             </li>
-            <Choice
-              name={say.howLong}
+            <Select
+              name={strings.howLong}
               now={seconds.value}
-              among={times.filter((s) => s <= most).map((s) => [s, lasting(s)] as const)}
+              among={times.filter((s) => s <= most).map((s) => [s, formatDuration(s)] as const)}
               set={(s) => {
                 seconds.value = s;
               }}

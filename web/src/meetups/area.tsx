@@ -5,11 +5,11 @@ import { useSignal } from '@preact/signals';
 import { latLngToCell } from 'h3-js';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Point } from '../ui/geo.ts';
-import { distance } from '../ui/map.tsx';
+import { formatDistance } from '../ui/map.tsx';
 import { position } from '../nearby/locate.ts';
-import { middleOf } from '../nearby/outlines.ts';
-import { km } from '../nearby/spots.ts';
-import { say } from './strings.ts';
+import { centerOf } from '../nearby/outlines.ts';
+import { distanceKm } from '../nearby/spots.ts';
+import { strings } from './strings.ts';
 
 const resolution = 8;
 
@@ -21,11 +21,11 @@ export const areaOf = ({ latitude = 0, longitude = 0 }: Point) => latLngToCell(l
 export const areaHere = async () => areaOf(await position());
 
 function middle(area: string) {
-  const { latitude = 0, longitude = 0 } = middleOf(area);
+  const { latitude = 0, longitude = 0 } = centerOf(area);
   return [latitude.toFixed(3), longitude.toFixed(3)];
 }
 
-export const AreaInWords = ({ area }: { area: string }) => <>{say.around(middle(area).join(', '))}</>;
+export const AreaLabel = ({ area }: { area: string }) => <>{strings.around(middle(area).join(', '))}</>;
 
 export function MeetupArea({ area }: { area: string }) {
   const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
@@ -34,19 +34,19 @@ export function MeetupArea({ area }: { area: string }) {
   }, []); // The button that showed it has gone.
   const measure = () =>
     position()
-      .then((here) => km(here, middleOf(area)))
+      .then((here) => distanceKm(here, centerOf(area)))
       .then(
         (d) => {
-          far.value = d < near ? say.inArea : say.away(distance(d));
+          far.value = d < near ? strings.inArea : strings.away(formatDistance(d));
         },
         () => {
-          far.value = say.noFix;
+          far.value = strings.noFix;
         },
       );
   return (
     <>
       <p>
-        <AreaInWords area={area} />
+        <AreaLabel area={area} />
       </p>
       <p class="acts">
         <a
@@ -56,10 +56,10 @@ export function MeetupArea({ area }: { area: string }) {
           rel="noopener noreferrer"
           href={`https://www.openstreetmap.org/#map=15/${middle(area).join('/')}`}
         >
-          {say.openMap}
+          {strings.openMap}
         </a>
         <button class="further" onClick={() => void measure()}>
-          {say.howFar}
+          {strings.howFar}
         </button>
         <span role="status">{far.value}</span>
       </p>

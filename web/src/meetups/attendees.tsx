@@ -2,22 +2,22 @@
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { Attendee, CheckInRequest, MeetupItem } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { post, refusal } from '../store/outbox.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { number, t } from '../i18n/all.ts';
-import { useAsked, useListed } from '../tribes/queries.ts';
-import { sentence } from '../tribes/common.tsx';
-import type { Live } from './card.tsx';
-import { touches } from './upcoming.ts';
-import { dotted, isOn, now } from './row.tsx';
-import { beginning, hour } from './times.ts';
-import { say } from './strings.ts';
+import { formatNumber, t } from '../i18n/all.ts';
+import { useQuery, usePagedQuery } from '../tribes/queries.ts';
+import { errorMessage } from '../tribes/common.tsx';
+import type { MeetupState } from './card.tsx';
+import { affectsMeetup } from './upcoming.ts';
+import { joinWithDots, isActive, now } from './row.tsx';
+import { formatStart, hour } from './times.ts';
+import { strings } from './strings.ts';
 
 /** The server lets people be checked in from so many ms before the beginning. */
 const early = 12 * hour;
@@ -29,41 +29,41 @@ type State = keyof typeof counts | 'REMOVED_BY_ORGANISER';
 const counted = (g: MeetupItem, state: State) =>
   state === 'REMOVED_BY_ORGANISER' ? undefined : (g[counts[state]] ?? 0);
 
-/** Deed is how the organiser does something here: it is said in the sheet, which hides what the page says. */
-type Deed = (work: Promise<Outcome | void>) => Promise<boolean>;
+/** RunAction is how the organiser does something here: it is said in the sheet, which hides what the page says. */
+type RunAction = (work: Promise<Outcome | void>) => Promise<boolean>;
 interface Outcome {
   says: () => string;
   warn?: boolean;
 }
 
-export const showPeople = (live: Live) => openSheet(() => <People {...live} />);
+export const showAttendees = (live: MeetupState) => openSheet(() => <Attendees {...live} />);
 
-function People({ g: first, renew }: Live) {
+function Attendees({ g: first, renew }: MeetupState) {
   const { conversation_id = 0, seq, date } = first;
-  const [known, again] = useAsked(
+  const [known, again] = useQuery(
     async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
   );
   const g = known.value ?? first;
-  const [refused, recount] = useAsked(
+  const [refused, recount] = useQuery(
     async () =>
       Boolean(
         first.organises &&
           (await call('Meetups.Attendees', { conversation_id, seq, date, state: 'REMOVED_BY_ORGANISER', limit: 1 }))
             .people?.length,
       ),
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
   );
   const [state, outcome] = [useSignal<State>('GOING'), useSignal<Outcome | undefined>(undefined)];
-  const does: Deed = async (work) => {
+  const does: RunAction = async (work) => {
     outcome.value = undefined;
     const done = await work.then(
       (said) => {
         outcome.value = said ?? undefined;
         return true;
       },
-      (no: Refused) => {
-        [outcome.value, refusal.value] = [{ says: () => sentence(no.message), warn: true }, ''];
+      (no: ApiError) => {
+        [outcome.value, lastError.value] = [{ says: () => errorMessage(no.message), warn: true }, ''];
         return false;
       },
     );
@@ -75,15 +75,15 @@ function People({ g: first, renew }: Live) {
   );
   if (refused.value || state.value === 'REMOVED_BY_ORGANISER') states.push('REMOVED_BY_ORGANISER');
   return (
-    <Sheet title={g.organises ? say.guestList : say.whoComes}>
+    <Sheet title={g.organises ? strings.guestList : strings.whoComes}>
       <div class="door">
         <p class="small soft" dir="auto">
-          {dotted(g.title, beginning(g.starts_at!), g.arrived && say.arrived(g.arrived))}
+          {joinWithDots(g.title, formatStart(g.starts_at!), g.arrived && strings.arrived(g.arrived))}
         </p>
         {checksIn(g) ? (
-          <ByCode g={g} does={does} />
+          <CheckInForm g={g} does={does} />
         ) : (
-          g.organises && isOn(g) && <p class="small faint">{say.checkInFrom(beginning(g.starts_at! - early))}</p>
+          g.organises && isActive(g) && <p class="small faint">{strings.checkInFrom(formatStart(g.starts_at! - early))}</p>
         )}
         <div role="status">
           {outcome.value && (
@@ -93,7 +93,7 @@ function People({ g: first, renew }: Live) {
             </p>
           )}
         </div>
-        <div class="tabs" role="group" aria-label={say.whichAnswers}>
+        <div class="tabs" role="group" aria-label={strings.whichAnswers}>
           {states.map((s) => (
             <button
               key={s}
@@ -102,7 +102,7 @@ function People({ g: first, renew }: Live) {
                 state.value = s;
               }}
             >
-              {say.lists[s]} {s !== 'REMOVED_BY_ORGANISER' && <span class="num">{number(counted(g, s)!)}</span>}
+              {strings.lists[s]} {s !== 'REMOVED_BY_ORGANISER' && <span class="num">{formatNumber(counted(g, s)!)}</span>}
             </button>
           ))}
         </div>
@@ -112,23 +112,23 @@ function People({ g: first, renew }: Live) {
   );
 }
 
-const checksIn = (g: MeetupItem) => g.organises && isOn(g) && now() >= g.starts_at! - early;
+const checksIn = (g: MeetupItem) => g.organises && isActive(g) && now() >= g.starts_at! - early;
 
 async function checkIn(
   { conversation_id = 0, seq, date }: MeetupItem,
   whom: Pick<CheckInRequest, 'code' | 'user_id'>,
 ): Promise<Outcome> {
-  const { user_id = '', guests = 0, again } = await post('Meetups.CheckIn', { conversation_id, seq, date, ...whom });
+  const { user_id = '', guests = 0, again } = await enqueue('Meetups.CheckIn', { conversation_id, seq, date, ...whom });
   return {
     warn: again,
     says: () =>
       again
-        ? say.cameBefore(nameOf(person(user_id)))
-        : dotted(say.welcome(nameOf(person(user_id))), guests && say.withGuests(guests)),
+        ? strings.cameBefore(nameOf(person(user_id)))
+        : joinWithDots(strings.welcome(nameOf(person(user_id))), guests && strings.withGuests(guests)),
   };
 }
 
-function ByCode({ g, does }: { g: MeetupItem; does: Deed }) {
+function CheckInForm({ g, does }: { g: MeetupItem; does: RunAction }) {
   const [code, busy] = [useSignal(''), useRef(false)];
   const submit = async (e: Event) => {
     e.preventDefault();
@@ -147,27 +147,27 @@ function ByCode({ g, does }: { g: MeetupItem; does: Deed }) {
           autocomplete="off"
           autocapitalize="characters"
           spellcheck={false}
-          placeholder={say.code}
-          aria-label={say.code}
+          placeholder={strings.code}
+          aria-label={strings.code}
           value={code.value}
           onInput={(e) => {
             code.value = e.currentTarget.value;
           }}
         />
       </label>
-      <button class="button main" disabled={!open.value}>
-        {say.checkIn}
+      <button class="button main" disabled={!connected.value}>
+        {strings.checkIn}
       </button>
     </form>
   );
 }
 
-function List({ g, state, does }: { g: MeetupItem; state: State; does: Deed }) {
+function List({ g, state, does }: { g: MeetupItem; state: State; does: RunAction }) {
   const { conversation_id = 0, seq, date } = g;
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     (cursor) => call('Meetups.Attendees', { conversation_id, seq, date, state, cursor, limit: 100 }),
     (r) => r.people,
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
     (p) => p.user_id,
   );
   const people = list?.items ?? [];
@@ -201,10 +201,10 @@ function List({ g, state, does }: { g: MeetupItem; state: State; does: Deed }) {
           </button>
         </p>
       ) : unlisted ? (
-        <p class="small faint">{say.notAllListed}</p>
+        <p class="small faint">{strings.notAllListed}</p>
       ) : (
         !people.length &&
-        (list !== undefined || !open.value) && <p class="small faint">{list === undefined ? t.offline : say.nobody}</p>
+        (list !== undefined || !connected.value) && <p class="small faint">{list === undefined ? t.offline : strings.nobody}</p>
       )}
     </div>
   );
@@ -221,7 +221,7 @@ function Row({
   of: Attendee;
   state: State;
   place: number;
-  does: Deed;
+  does: RunAction;
 }) {
   const [asking, busy, row] = [useSignal(false), useSignal(false), useRef<HTMLLIElement>(null)];
   const name = nameOf(person(user_id));
@@ -235,54 +235,54 @@ function Row({
   };
   const turnAway = (undo: boolean) =>
     act(async () => {
-      await post('Meetups.RemoveAttendee', {
+      await enqueue('Meetups.RemoveAttendee', {
         conversation_id: g.conversation_id!,
         seq: g.seq,
         date: g.date,
         user_id,
         undo,
       });
-      if (undo) return { says: () => say.wasLetBack(name) };
+      if (undo) return { says: () => strings.wasLetBack(name) };
     }, row.current!.closest('dialog')!.querySelector<HTMLElement>('[aria-pressed=true]'));
   return (
     <li ref={row}>
       <button class="wide" onClick={() => void openPerson(user_id)}>
-        {state === 'WAITING' && <span class="place small faint num">{number(place)}</span>}
-        <PersonFace id={user_id} size={36} />
+        {state === 'WAITING' && <span class="place small faint num">{formatNumber(place)}</span>}
+        <PersonAvatar id={user_id} size={36} />
         <span class="grow">
           <span class="cut" dir="auto">
             {name}
           </span>
-          {guests > 0 && <span class="small soft">{say.withGuests(guests)}</span>}
+          {guests > 0 && <span class="small soft">{strings.withGuests(guests)}</span>}
         </span>
       </button>
       {arrived ? (
         <span class="chip good">
           <Icon name="check" small />
-          {say.checkedIn}
+          {strings.checkedIn}
         </span>
       ) : (
         state === 'GOING' &&
         checksIn(g) && (
           <button
             class="button little"
-            aria-label={say.checkInThem(name)}
+            aria-label={strings.checkInThem(name)}
             onClick={() => act(() => checkIn(g, { user_id }), row.current!.querySelector('button'))}
           >
-            {say.checkIn}
+            {strings.checkIn}
           </button>
         )
       )}
-      {isOn(g) && state === 'REMOVED_BY_ORGANISER' && (
-        <button class="button little" aria-label={say.letBackThem(name)} onClick={() => turnAway(true)}>
-          {say.letBack}
+      {isActive(g) && state === 'REMOVED_BY_ORGANISER' && (
+        <button class="button little" aria-label={strings.letBackThem(name)} onClick={() => turnAway(true)}>
+          {strings.letBack}
         </button>
       )}
-      {g.organises && isOn(g) && (state === 'GOING' || state === 'WAITING') && (
+      {g.organises && isActive(g) && (state === 'GOING' || state === 'WAITING') && (
         <button
           class="icon"
-          aria-label={say.turnAwayThem(name)}
-          title={say.turnAway}
+          aria-label={strings.turnAwayThem(name)}
+          title={strings.turnAway}
           aria-expanded={asking.value}
           onClick={() => {
             asking.value = !asking.value;
@@ -293,9 +293,9 @@ function Row({
       )}
       {asking.value && (
         <p class="acts">
-          <span class="grow small soft">{say.turnAwaySays}</span>
+          <span class="grow small soft">{strings.turnAwaySays}</span>
           <button class="button little bad" onClick={() => turnAway(false)}>
-            {say.turnAway}
+            {strings.turnAway}
           </button>
         </p>
       )}

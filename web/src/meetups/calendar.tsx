@@ -2,20 +2,20 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import { Copy } from '../groups/link.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { post, refusal } from '../store/outbox.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { sentence } from '../tribes/common.tsx';
-import { say } from './strings.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { errorMessage } from '../tribes/common.tsx';
+import { strings } from './strings.ts';
 
 /** subscribe is about all meetups of a tribe, or with 0 about the person's own. */
 export const subscribe = (tribe: number) => openSheet(() => <Subscription tribe_id={tribe} />);
 
 function Subscription({ tribe_id }: { tribe_id: number }) {
-  const [{ value: path }, again] = useAsked(
+  const [{ value: path }, again] = useQuery(
     async () => (await call('Calendars.List', {})).calendars?.find((c) => (c.tribe_id ?? 0) === tribe_id)?.path ?? '',
     (event) => event.type === 'CalendarsChanged',
   );
@@ -33,39 +33,39 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
     async () => {
       if (busy.value) return;
       [busy.value, said.value, wrong.value] = [true, '', ''];
-      await post(method, { tribe_id })
+      await enqueue(method, { tribe_id })
         .then(again)
         .then(
           () => {
             said.value = done;
           },
-          (no: Refused) => {
-            [wrong.value, refusal.value] = [sentence(no.message), ''];
+          (no: ApiError) => {
+            [wrong.value, lastError.value] = [errorMessage(no.message), ''];
           },
         );
       busy.value = false;
     };
   const address = `${location.origin}${path}`;
   return (
-    <Sheet title={tribe_id ? say.calendarOfTribe : say.calendarOfMine}>
+    <Sheet title={tribe_id ? strings.calendarOfTribe : strings.calendarOfMine}>
       <div class="form scroll subscribing">
-        <p class="soft">{tribe_id ? say.ofTribeSays : say.ofMineSays}</p>
+        <p class="soft">{tribe_id ? strings.ofTribeSays : strings.ofMineSays}</p>
         <p class="notice warn">
           <Icon name="key" />
-          <span class="grow">{say.secret}</span>
+          <span class="grow">{strings.secret}</span>
         </p>
         {path && (
           <>
             <a class="button main" ref={first} href={`webcal://${location.host}${path}`}>
               <Icon name="event" small />
-              {say.openInCalendar}
+              {strings.openInCalendar}
             </a>
             <p class="acts">
               <label class="field grow">
                 <input
                   readOnly
                   dir="ltr"
-                  aria-label={say.calendarAddress}
+                  aria-label={strings.calendarAddress}
                   value={address}
                   onFocus={(e) => e.currentTarget.select()}
                 />
@@ -80,25 +80,25 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
         <p class="small wrong" role="alert">
           {wrong.value}
         </p>
-        {path && <p class="small faint">{say.renewSays}</p>}
+        {path && <p class="small faint">{strings.renewSays}</p>}
         <footer class="ends">
           {path ? (
             <>
-              <button key="end" class="button bad" disabled={!open.value} onClick={does('Calendars.Close', say.ended)}>
-                {say.endCalendar}
+              <button key="end" class="button bad" disabled={!connected.value} onClick={does('Calendars.Close', strings.ended)}>
+                {strings.endCalendar}
               </button>
-              <button key="new" class="button" disabled={!open.value} onClick={does('Calendars.Open', say.renewed)}>
-                {say.newAddress}
+              <button key="new" class="button" disabled={!connected.value} onClick={does('Calendars.Open', strings.renewed)}>
+                {strings.newAddress}
               </button>
             </>
           ) : (
             <button
               class="button main"
               ref={first}
-              disabled={!open.value || path === undefined}
+              disabled={!connected.value || path === undefined}
               onClick={does('Calendars.Open')}
             >
-              {say.getAddress}
+              {strings.getAddress}
             </button>
           )}
         </footer>

@@ -4,23 +4,23 @@ import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useId, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { placeOf } from '../ui/menu.tsx';
-import { Words } from '../messages/message-text.tsx';
+import { menuPosition } from '../ui/menu.tsx';
+import { MessageText } from '../messages/message-text.tsx';
 import { readRoute, route } from '../route.ts';
-import { everyPage } from '../store/resource.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { reachable } from '../tribes/common.tsx';
-import { Folded } from '../tribes/post.tsx';
-import { Answering, Ticket } from './rsvp.tsx';
-import { toDate, touches } from './upcoming.ts';
-import { dotted, isOn, isOver, keyOf, Leaf, now, room, standing } from './row.tsx';
-import { beginning, dayOf, span, spanThere, until, zoneName } from './times.ts';
-import { say } from './strings.ts';
+import { fetchAllPages } from '../store/resource.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { makeTabbable } from '../tribes/common.tsx';
+import { Collapsible } from '../tribes/post.tsx';
+import { RsvpButtons, Ticket } from './rsvp.tsx';
+import { toDate, affectsMeetup } from './upcoming.ts';
+import { joinWithDots, isActive, isOver, keyOf, DateBadge, now, seatsLabel, statusLabel } from './row.tsx';
+import { formatStart, dayOf, formatRange, formatRangeInZone, formatTimeUntil, zoneName } from './times.ts';
+import { strings } from './strings.ts';
 
-export interface Live {
+export interface MeetupState {
   g: MeetupItem;
   renew: () => Promise<void>;
 }
@@ -45,7 +45,7 @@ export function Meetup({
 }) {
   const named = whole ? dateIn(conversation_id, seq) : 0;
   const date = useRef(named); // The date that is shown stays when it is called off or over: nothing changes under a finger.
-  const [{ value: g }, renew] = useAsked(
+  const [{ value: g }, renew] = useQuery(
     async () => {
       const asked = date.current;
       const get = async (n: number) => (await call('Meetups.Get', { conversation_id, seq, date: n })).meetup!;
@@ -53,7 +53,7 @@ export function Meetup({
       if (date.current === asked) date.current = got.date!;
       return got;
     },
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
   );
   const choose = (n: number) => {
     if (n && n !== date.current) {
@@ -81,16 +81,16 @@ export function Meetup({
       <Heading g={g} />
       {g.description && (
         <div>
-          <Folded whole={whole}>
-            <Words said={{ text: g.description }} />
-          </Folded>
+          <Collapsible whole={whole}>
+            <MessageText said={{ text: g.description }} />
+          </Collapsible>
         </div>
       )}
-      {g.dates! > 1 && <Repeats g={g} listed={listed} />}
+      {g.dates! > 1 && <Recurrence g={g} listed={listed} />}
       {g.dates! > 1 && listed.value && <Dates g={g} choose={chosen} />}
       <Place g={g} />
-      <Who key={`who ${keyOf(g)}`} g={g} renew={renew} />
-      <Answering key={keyOf(g)} g={g} renew={renew} wishes />
+      <AttendeeSummary key={`who ${keyOf(g)}`} g={g} renew={renew} />
+      <RsvpButtons key={keyOf(g)} g={g} renew={renew} wishes />
       <Ticket g={g} />
       <Tools g={g} renew={renew} />
     </section>
@@ -98,20 +98,20 @@ export function Meetup({
 }
 
 /** NextMeetup is the short card beside the posts. */
-export const NextMeetup = ({ g, renew }: Live) => (
-  <section class="card meetup" aria-label={say.next} {...reachable}>
+export const NextMeetup = ({ g, renew }: MeetupState) => (
+  <section class="card meetup" aria-label={strings.next} {...makeTabbable}>
     <Heading g={g} linked />
     <Place g={g} brief />
-    <Who g={g} renew={renew} />
-    <Answering g={g} renew={renew} />
+    <AttendeeSummary g={g} renew={renew} />
+    <RsvpButtons g={g} renew={renew} />
   </section>
 );
 
 function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
-  const [left, there] = [g.starts_at! - now(), spanThere(g)];
+  const [left, there] = [g.starts_at! - now(), formatRangeInZone(g)];
   return (
     <header>
-      <Leaf of={g} lit />
+      <DateBadge of={g} lit />
       <div class="grow">
         <h2 dir="auto" class={g.cancelled ? 'struck' : undefined}>
           {linked ? <a href={toDate(g)}>{g.title}</a> : g.title}
@@ -119,30 +119,30 @@ function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
         <p class="small soft">
           <time dateTime={new Date(g.starts_at!).toISOString()}>
             {linked && <span class="sr">{dayOf(g.starts_at!)} </span>}
-            {span(g, undefined, !linked)}
+            {formatRange(g, undefined, !linked)}
           </time>
-          {isOn(g) ? '\u00a0· ' : ' '}
-          {isOn(g) ? (
-            <span class="keep-line">{left > 0 ? until(left) : say.underWay}</span>
+          {isActive(g) ? '\u00a0· ' : ' '}
+          {isActive(g) ? (
+            <span class="keep-line">{left > 0 ? formatTimeUntil(left) : strings.underWay}</span>
           ) : (
-            <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? say.calledOff : say.over}</span>
+            <span class={g.cancelled ? 'chip bad' : 'chip'}>{g.cancelled ? strings.calledOff : strings.over}</span>
           )}
         </p>
-        {there && <p class="small faint">{say.inZone(there, zoneName(g.zone, g.starts_at))}</p>}
+        {there && <p class="small faint">{strings.inZone(there, zoneName(g.zone, g.starts_at))}</p>}
       </div>
     </header>
   );
 }
 
-function Repeats({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
+function Recurrence({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
   const { every, interval = 1 } = g.recurrence ?? {};
   return (
     <p class="detail">
       <Icon name="retry" small />
       <span>
-        {dotted(
-          say.every[every === 'DAY' || every === 'WEEK' ? every : 'MONTH'](interval),
-          say.dateOf(g.date!, g.dates!),
+        {joinWithDots(
+          strings.every[every === 'DAY' || every === 'WEEK' ? every : 'MONTH'](interval),
+          strings.dateOf(g.date!, g.dates!),
         )}
         {' · '}
         <button
@@ -152,7 +152,7 @@ function Repeats({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
             listed.value = !listed.value;
           }}
         >
-          {say.allDates}
+          {strings.allDates}
         </button>
       </span>
     </p>
@@ -162,25 +162,25 @@ function Repeats({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
 /** Dates chooses among those of a series. */
 function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => void }) {
   const { conversation_id = 0, seq } = g;
-  const [{ value: all }] = useAsked(
+  const [{ value: all }] = useQuery(
     () =>
-      everyPage(async (cursor) => {
+      fetchAllPages(async (cursor) => {
         const page = await call('Meetups.List', { conversation_id, seq, cursor, limit: 50 });
         return { ...page, items: page.meetups ?? [] };
       }),
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
   );
   const [group, chosen] = [useId(), useSignal(g.date)]; // It is chosen before the server has sent it.
   useEffect(() => {
     chosen.value = g.date;
   }, [g.date]);
   return (
-    <div class="series" role="radiogroup" aria-label={say.allDates}>
+    <div class="series" role="radiogroup" aria-label={strings.allDates}>
       {all?.map((one) => {
-        const name = dotted(beginning(one.starts_at!), standing(one));
+        const name = joinWithDots(formatStart(one.starts_at!), statusLabel(one));
         return (
           <label key={one.date} title={name}>
-            <Leaf of={one} top="month" lit={one.date === chosen.value} />
+            <DateBadge of={one} top="month" lit={one.date === chosen.value} />
             <input
               type="radio"
               name={group}
@@ -205,7 +205,7 @@ function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => vo
 
 function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
   const shown = useSignal(false); // The grid is too large to load it unasked.
-  const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isOn(g)];
+  const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isActive(g)];
   if (!g.address && !withheld && !area) return null;
   const show = () =>
     void import('./area.tsx').then(() => {
@@ -217,18 +217,18 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
       <div class="grow">
         {g.address && (
           <p class={brief ? 'prosaic three' : 'prosaic'}>
-            <Words said={{ text: g.address }} />
+            <MessageText said={{ text: g.address }} />
           </p>
         )}
         {g.address
-          ? !brief && <p class="small faint">{say.addressForSeated}</p>
-          : withheld && <p>{say.addressWithSeat}</p>}
+          ? !brief && <p class="small faint">{strings.addressForSeated}</p>
+          : withheld && <p>{strings.addressWithSeat}</p>}
         {area &&
           (shown.value ? (
             <Lazy key={area} load={() => import('./area.tsx')} what="MeetupArea" props={{ area }} quiet />
           ) : (
             <button class="further" onClick={show}>
-              {say.showArea}
+              {strings.showArea}
             </button>
           ))}
       </div>
@@ -239,9 +239,9 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
 /** So many faces are shown, and so many people asked for: some of them may not be listed. */
 const faces = { shown: 4, asked: 12 };
 
-function Who({ g, renew }: Live) {
+function AttendeeSummary({ g, renew }: MeetupState) {
   const { conversation_id = 0, seq, date, going = 0, waiting = 0, maybe = 0, arrived = 0 } = g;
-  const [{ value: people }, again] = useAsked(
+  const [{ value: people }, again] = useQuery(
     async () =>
       g.member && going
         ? ((await call('Meetups.Attendees', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
@@ -257,21 +257,21 @@ function Who({ g, renew }: Live) {
   }, [people]); // Nobody is told of other people's answers.
   if (g.cancelled || (isOver(g) && !going)) return null;
   const more = isOver(g)
-    ? dotted(arrived && say.arrived(arrived))
-    : dotted(room(g), waiting && say.waiting(waiting), maybe && say.maybe(maybe), arrived && say.arrived(arrived));
+    ? joinWithDots(arrived && strings.arrived(arrived))
+    : joinWithDots(seatsLabel(g), waiting && strings.waiting(waiting), maybe && strings.maybe(maybe), arrived && strings.arrived(arrived));
   const said = (
     <>
       {people?.length ? (
         <span class="faces">
           {people.slice(0, faces.shown).map((p) => (
-            <PersonFace key={p.user_id} id={p.user_id!} size={26} />
+            <PersonAvatar key={p.user_id} id={p.user_id!} size={26} />
           ))}
         </span>
       ) : (
         <Icon name="people" small />
       )}
       <span class="counts">
-        {isOver(g) ? say.went(going) : going ? say.going(going) : say.nobodyYet}
+        {isOver(g) ? strings.went(going) : going ? strings.going(going) : strings.nobodyYet}
         {more && <span class="faint"> · {more}</span>}
       </span>
     </>
@@ -281,7 +281,7 @@ function Who({ g, renew }: Live) {
     <button
       class="detail gathered"
       aria-haspopup="dialog"
-      title={say.whoComes}
+      title={strings.whoComes}
       onClick={() => showPeople({ g, renew })}
     >
       {said}
@@ -289,33 +289,33 @@ function Who({ g, renew }: Live) {
   );
 }
 
-const showPeople = (live: Live) => void import('./attendees.tsx').then((m) => m.showPeople(live));
+const showPeople = (live: MeetupState) => void import('./attendees.tsx').then((m) => m.showAttendees(live));
 
-function Tools({ g, renew }: Live) {
+function Tools({ g, renew }: MeetupState) {
   const menu = (which: 'calendarMenu' | 'meetupMenu') => (e: Event) => {
-    const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
+    const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
     void import('./actions.tsx').then((m) => m[which](at, back, { g, renew }));
   };
-  const [lists, changes] = [g.organises && !g.cancelled, (g.organises || g.may_cancel) && (isOn(g) || g.dates! > 1)];
-  if (!isOn(g) && !lists && !changes) return null;
+  const [lists, changes] = [g.organises && !g.cancelled, (g.organises || g.may_cancel) && (isActive(g) || g.dates! > 1)];
+  if (!isActive(g) && !lists && !changes) return null;
   return (
     <p class="acts">
       {lists && (
         <button class="button little" aria-haspopup="dialog" onClick={() => showPeople({ g, renew })}>
           <Icon name="people" small />
-          {say.guestList}
+          {strings.guestList}
         </button>
       )}
-      {isOn(g) && (
+      {isActive(g) && (
         <button class="button little" aria-haspopup="menu" onClick={menu('calendarMenu')}>
           <Icon name="event" small />
-          <span class={changes ? 'roomy-word' : undefined}>{say.addToCalendar}</span>
+          <span class={changes ? 'roomy-word' : undefined}>{strings.addToCalendar}</span>
         </button>
       )}
       {changes && (
         <button class="button little" aria-haspopup="menu" onClick={menu('meetupMenu')}>
           <Icon name="settings" small />
-          <span class="roomy-word">{say.manage}</span>
+          <span class="roomy-word">{strings.manage}</span>
         </button>
       )}
     </p>

@@ -3,23 +3,23 @@
 import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { MeetupItem, Readers, RecurrenceEvery } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Choice, Name } from '../ui/rows.tsx';
+import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { pointIn } from '../nearby/spots.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { parsePoint } from '../nearby/spots.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
-import { number, t } from '../i18n/all.ts';
-import { sentence } from '../tribes/common.tsx';
+import { formatNumber, t } from '../i18n/all.ts';
+import { errorMessage } from '../tribes/common.tsx';
 import { readersOf } from '../tribes/post.tsx';
-import { say as ofPosts } from '../tribes/strings.ts';
-import { Audience, complete } from '../tribes/editor.tsx';
-import type { Live } from './card.tsx';
-import { day, knows, ownZone, startingAt, wall, zoneName, type Walls } from './times.ts';
-import { say } from './strings.ts';
+import { strings as ofPosts } from '../tribes/strings.ts';
+import { Audience, isValidAudience } from '../tribes/editor.tsx';
+import type { MeetupState } from './card.tsx';
+import { day, isKnownZone, ownZone, startingAt, wallTime, zoneName, type WallTimeRange } from './times.ts';
+import { strings } from './strings.ts';
 import './meetups.css';
 
 /** What the server takes. */
@@ -41,7 +41,7 @@ const fieldsOf = ({ title = '', description = '', area = '', address = '', seats
 });
 type Fields = ReturnType<typeof fieldsOf>;
 
-interface Plan extends Fields, Walls {
+interface Draft extends Fields, WallTimeRange {
   zone: string;
   every: RecurrenceEvery;
   interval: number;
@@ -49,12 +49,12 @@ interface Plan extends Fields, Walls {
   readers: Readers;
 }
 
-interface Part<T> {
+interface FieldProps<T> {
   now: T;
   set: (what: Partial<T>) => void;
 }
 
-const partOf = <T,>(fields: Signal<T>): Part<T> => ({
+const partOf = <T,>(fields: Signal<T>): FieldProps<T> => ({
   now: fields.value,
   set(what) {
     fields.value = { ...fields.value, ...what };
@@ -62,10 +62,10 @@ const partOf = <T,>(fields: Signal<T>): Part<T> => ({
 });
 
 /** plans has what was begun in each tribe during this visit. */
-const plans = new Map<number, Signal<Plan>>();
+const plans = new Map<number, Signal<Draft>>();
 
-function blank(): Plan {
-  const tomorrow = wall(serverNow() + day, ownZone()).slice(0, 10);
+function blank(): Draft {
+  const tomorrow = wallTime(serverNow() + day, ownZone()).slice(0, 10);
   return {
     ...fieldsOf(),
     starts: `${tomorrow}T18:00`,
@@ -84,7 +84,7 @@ export function announce(conversation_id: number) {
   const create = async () => {
     const { starts, ends, zone, every, interval, times, readers } = plan.value;
     const recurrence = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
-    const announced = post('Meetups.Create', {
+    const announced = enqueue('Meetups.Create', {
       conversation_id,
       ...(await told(plan.value)),
       starts,
@@ -103,17 +103,17 @@ export function announce(conversation_id: number) {
     const part = partOf(plan);
     return (
       <Form
-        title={say.newEvent}
-        action={say.announce}
-        ready={Boolean(part.now.title.trim()) && complete(part.now.readers)}
+        title={strings.newEvent}
+        action={strings.announce}
+        ready={Boolean(part.now.title.trim()) && isValidAudience(part.now.readers)}
         save={create}
         note={ofPosts.visibleTo[readersOf(part.now.readers.kind, false)]}
       >
-        <What {...part} />
-        <h3>{say.when}</h3>
+        <DescriptionFields {...part} />
+        <h3>{strings.when}</h3>
         <Times {...part} />
-        <Repeating {...part} />
-        <WhereAndWho {...part} />
+        <RecurrenceFields {...part} />
+        <VenueFields {...part} />
         <Audience conversation={conversation_id} readers={part.now.readers} set={(readers) => part.set({ readers })} />
       </Form>
     );
@@ -121,44 +121,44 @@ export function announce(conversation_id: number) {
 }
 
 /** change sends only what was changed: another device may have changed the rest, and a new place is told to everybody. */
-export function change({ g, renew }: Live) {
+export function change({ g, renew }: MeetupState) {
   const fields = signal(fieldsOf(g));
   const save = async () => {
     const [before, after] = [await told(fieldsOf(g)), await told(fields.value)];
     const changed = Object.entries(after).filter(([key, value]) => value !== before[key as keyof typeof before]);
     if (changed.length)
-      await post('Meetups.Change', {
+      await enqueue('Meetups.Change', {
         conversation_id: g.conversation_id!,
         seq: g.seq,
         ...Object.fromEntries(changed),
       }).then(renew);
   };
   openSheet(() => (
-    <Form title={say.editEvent} action={t.save} ready={Boolean(fields.value.title.trim())} save={save}>
-      <What {...partOf(fields)} />
-      <WhereAndWho {...partOf(fields)} />
+    <Form title={strings.editEvent} action={t.save} ready={Boolean(fields.value.title.trim())} save={save}>
+      <DescriptionFields {...partOf(fields)} />
+      <VenueFields {...partOf(fields)} />
       <p class="small soft">
-        {g.dates! > 1 && `${say.forAllDates} `}
-        {say.changeSays}
+        {g.dates! > 1 && `${strings.forAllDates} `}
+        {strings.changeSays}
       </p>
     </Form>
   ));
 }
 
-export function move({ g: { conversation_id = 0, seq, date, zone = 'UTC', starts_at = 0, ends_at = 0 }, renew }: Live) {
-  const old = knows(zone) ? { starts: wall(starts_at, zone), ends: wall(ends_at, zone) } : { starts: '', ends: '' };
+export function reschedule({ g: { conversation_id = 0, seq, date, zone = 'UTC', starts_at = 0, ends_at = 0 }, renew }: MeetupState) {
+  const old = isKnownZone(zone) ? { starts: wallTime(starts_at, zone), ends: wallTime(ends_at, zone) } : { starts: '', ends: '' };
   const times = signal(old);
-  const save = () => post('Meetups.Move', { conversation_id, seq, date, ...times.value }).then(renew);
+  const save = () => enqueue('Meetups.Move', { conversation_id, seq, date, ...times.value }).then(renew);
   openSheet(() => (
     <Form
-      title={say.move}
+      title={strings.move}
       action={t.save}
       ready={times.value.starts !== old.starts || times.value.ends !== old.ends}
       save={save}
     >
       <Times {...partOf(times)} />
       <p class="small soft">
-        {say.timesIn(zoneName(zone, starts_at))} {say.moveSays}
+        {strings.timesIn(zoneName(zone, starts_at))} {strings.moveSays}
       </p>
     </Form>
   ));
@@ -168,8 +168,8 @@ const grid = () => import('./area.tsx');
 
 /** told is what the server gets of the fields. */
 async function told({ title, description, address, area, point, seats, guests }: Fields) {
-  const typed = area || !point.trim() ? null : pointIn(point);
-  if (typed === undefined) throw new Error(say.noPoint);
+  const typed = area || !point.trim() ? null : parsePoint(point);
+  if (typed === undefined) throw new Error(strings.noPoint);
   if (typed)
     area = await grid().then(
       (m) => m.areaOf(typed),
@@ -212,7 +212,7 @@ function Form({
         if (form.isConnected) closeSheet();
       },
       (no: Error) => {
-        if (form.isConnected) [busy.value, wrong.value, refusal.value] = [false, sentence(no.message), ''];
+        if (form.isConnected) [busy.value, wrong.value, lastError.value] = [false, errorMessage(no.message), ''];
       },
     );
   };
@@ -231,9 +231,9 @@ function Form({
             <p class="wrong" role="alert">
               {wrong.value}
             </p>
-            {note && !wrong.value && <p class="soft">{sentence(note)}</p>}
+            {note && !wrong.value && <p class="soft">{errorMessage(note)}</p>}
           </div>
-          <button class="button main" disabled={!open.value || !ready} aria-disabled={busy.value}>
+          <button class="button main" disabled={!connected.value || !ready} aria-disabled={busy.value}>
             {action}
           </button>
         </footer>
@@ -242,7 +242,7 @@ function Form({
   );
 }
 
-function Text({ name, rows, now, set }: Part<Fields> & { name: keyof typeof longest; rows?: number }) {
+function Text({ name, rows, now, set }: FieldProps<Fields> & { name: keyof typeof longest; rows?: number }) {
   const input = {
     dir: 'auto' as const,
     maxLength: longest[name],
@@ -251,7 +251,7 @@ function Text({ name, rows, now, set }: Part<Fields> & { name: keyof typeof long
   };
   return (
     <label class="labelled">
-      <span class="small soft">{say[name]}</span>
+      <span class="small soft">{strings[name]}</span>
       {rows ? (
         <span class="field tall">
           <textarea rows={rows} {...input} />
@@ -265,17 +265,17 @@ function Text({ name, rows, now, set }: Part<Fields> & { name: keyof typeof long
   );
 }
 
-const What = (part: Part<Fields>) => (
+const DescriptionFields = (part: FieldProps<Fields>) => (
   <>
     <Text name="title" {...part} />
     <Text name="description" rows={2} {...part} />
   </>
 );
 
-function Times({ now, set }: Part<Walls>) {
-  const field = (name: keyof Walls, typed: (time: string) => Partial<Walls>) => (
+function Times({ now, set }: FieldProps<WallTimeRange>) {
+  const field = (name: keyof WallTimeRange, typed: (time: string) => Partial<WallTimeRange>) => (
     <label class="labelled">
-      <span class="small soft">{say[name]}</span>
+      <span class="small soft">{strings[name]}</span>
       <span class="field">
         <input
           type="datetime-local"
@@ -297,7 +297,7 @@ function Times({ now, set }: Part<Walls>) {
   );
 }
 
-function Repeating({ now, set }: Part<Plan>) {
+function RecurrenceFields({ now, set }: FieldProps<Draft>) {
   const zones = useMemo(
     () =>
       [...new Set([ownZone(), 'UTC', ...Intl.supportedValuesOf('timeZone')])]
@@ -308,25 +308,25 @@ function Repeating({ now, set }: Part<Plan>) {
   const unit = now.every === 'DAY' || now.every === 'WEEK' ? now.every : 'MONTH';
   return (
     <ul class="rows">
-      <Choice name={say.zone} now={now.zone} among={zones} set={(zone) => set({ zone })} />
-      <Choice
-        name={say.repeats}
-        hint={now.every === 'WEEKDAY_OF_MONTH' ? say.byWeekdaySays : undefined}
+      <Select name={strings.zone} now={now.zone} among={zones} set={(zone) => set({ zone })} />
+      <Select
+        name={strings.repeats}
+        hint={now.every === 'WEEKDAY_OF_MONTH' ? strings.byWeekdaySays : undefined}
         now={now.every}
-        among={Object.entries(say.repetitions) as [RecurrenceEvery, string][]}
+        among={Object.entries(strings.repetitions) as [RecurrenceEvery, string][]}
         set={(every) => set({ every, interval: 1 })}
       />
       {now.every !== 'EVERY_UNSPECIFIED' && (
         <>
-          <Choice
-            name={say.interval}
+          <Select
+            name={strings.interval}
             now={now.interval}
-            among={Array.from({ length: intervals[unit] }, (_, i) => [i + 1, say.every[unit](i + 1)] as const)}
+            among={Array.from({ length: intervals[unit] }, (_, i) => [i + 1, strings.every[unit](i + 1)] as const)}
             set={(interval) => set({ interval })}
           />
           <Count
-            name={say.times}
-            hint={say.timesSays}
+            name={strings.times}
+            hint={strings.timesSays}
             least={2}
             most={most.dates}
             now={now.times}
@@ -358,7 +358,7 @@ const Count = ({
 }) => (
   <li>
     <label>
-      <Name name={name} hint={hint} />
+      <RowLabel name={name} hint={hint} />
       <span class="field count">
         <input
           type="number"
@@ -375,36 +375,36 @@ const Count = ({
   </li>
 );
 
-const WhereAndWho = ({ now, set }: Part<Fields>) => (
+const VenueFields = ({ now, set }: FieldProps<Fields>) => (
   <>
-    <h3>{say.where}</h3>
+    <h3>{strings.where}</h3>
     <div>
       <Text name="address" now={now} set={set} />
-      <p class="small faint hint">{say.addressHint}</p>
+      <p class="small faint hint">{strings.addressHint}</p>
     </div>
     <Area now={now} set={set} />
-    <h3>{say.who}</h3>
+    <h3>{strings.who}</h3>
     <ul class="rows">
       <Count
-        name={say.seats}
-        hint={say.seatsSays}
+        name={strings.seats}
+        hint={strings.seatsSays}
         least={1}
         most={most.seats}
-        none={say.noLimit}
+        none={strings.noLimit}
         now={now.seats}
         set={(seats) => set({ seats })}
       />
-      <Choice
-        name={say.guestsEach}
+      <Select
+        name={strings.guestsEach}
         now={now.guests}
-        among={Array.from({ length: most.guests + 1 }, (_, n) => [n, n ? number(n) : say.none] as const)}
+        among={Array.from({ length: most.guests + 1 }, (_, n) => [n, n ? formatNumber(n) : strings.none] as const)}
         set={(guests) => set({ guests })}
       />
     </ul>
   </>
 );
 
-function Area({ now: { area, point }, set }: Part<Fields>) {
+function Area({ now: { area, point }, set }: FieldProps<Fields>) {
   const [busy, failed] = [useSignal(false), useSignal(false)];
   const locate = async () => {
     [busy.value, failed.value] = [true, false];
@@ -419,14 +419,14 @@ function Area({ now: { area, point }, set }: Part<Fields>) {
     busy.value = false;
   };
   return (
-    <div class="labelled" role="group" aria-label={say.area}>
-      <span class="small soft">{say.area}</span>
+    <div class="labelled" role="group" aria-label={strings.area}>
+      <span class="small soft">{strings.area}</span>
       <div class="acts">
         {area ? (
           <p class="field grow settled">
             <Icon name="place" small />
             <span class="cut">
-              <Lazy load={grid} what="AreaInWords" props={{ area }} quiet />
+              <Lazy load={grid} what="AreaLabel" props={{ area }} quiet />
             </span>
           </p>
         ) : (
@@ -434,8 +434,8 @@ function Area({ now: { area, point }, set }: Part<Fields>) {
             <input
               dir="ltr"
               autocomplete="off"
-              placeholder={say.point}
-              aria-label={say.point}
+              placeholder={strings.point}
+              aria-label={strings.point}
               value={point}
               onInput={(e) => set({ point: e.currentTarget.value })}
             />
@@ -444,16 +444,16 @@ function Area({ now: { area, point }, set }: Part<Fields>) {
         <button
           type="button"
           class="button"
-          aria-label={area ? say.removeArea : undefined}
+          aria-label={area ? strings.removeArea : undefined}
           aria-busy={busy.value}
           onClick={() => (area ? set({ area: '' }) : void locate())}
         >
           <Icon name={area ? 'bin' : busy.value ? 'clock' : 'place'} small />
-          {!area && say.here}
+          {!area && strings.here}
         </button>
       </div>
       <p class={failed.value ? 'small wrong' : 'small faint'} aria-live="polite">
-        {failed.value ? say.noFix : say.areaSays}
+        {failed.value ? strings.noFix : strings.areaSays}
       </p>
     </div>
   );

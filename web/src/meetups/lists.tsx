@@ -2,35 +2,35 @@
 
 import { useSignal } from '@preact/signals';
 import { Fragment, type ComponentChildren } from 'preact';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
-import { format, t } from '../i18n/all.ts';
+import { cachedFormatter, t } from '../i18n/all.ts';
 import { unhidden } from '../tribes/activity.ts';
-import { useAsked, useListed } from '../tribes/queries.ts';
-import { Nothing, type Rights } from '../tribes/common.tsx';
+import { useQuery, usePagedQuery } from '../tribes/queries.ts';
+import { EmptyState, type Rights } from '../tribes/common.tsx';
 import { NextMeetup } from './card.tsx';
-import { touches } from './upcoming.ts';
+import { affectsMeetup } from './upcoming.ts';
 import { MeetupRow, isOver, keyOf } from './row.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-interface Coming {
+interface UpcomingProps {
   coming: readonly MeetupItem[];
   renew: () => Promise<void>;
 }
 
-export function Beside({ coming: [next, ...rest], renew }: Coming) {
+export function MeetupSidebar({ coming: [next, ...rest], renew }: UpcomingProps) {
   return (
     next && (
       <>
         <NextMeetup key={keyOf(next)} g={next} renew={renew} />
         {rest.length > 0 && (
-          <section aria-label={say.later}>
+          <section aria-label={strings.later}>
             <header class="head">
-              <h2>{say.later}</h2>
-              <a href={toTribe(next.conversation_id!, 'events')}>{say.allEvents}</a>
+              <h2>{strings.later}</h2>
+              <a href={toTribe(next.conversation_id!, 'events')}>{strings.allEvents}</a>
             </header>
             <ul class="afterwards">
               {rest.map((g) => (
@@ -48,7 +48,7 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
 
 /** UpNext stands above the posts where there is no room beside them. */
 export const UpNext = ({ item }: { item: MeetupItem }) => (
-  <section class="card up-next" aria-label={say.next}>
+  <section class="card up-next" aria-label={strings.next}>
     <MeetupRow item={item} />
   </section>
 );
@@ -60,7 +60,7 @@ const Subscribe = ({ tribe }: { tribe: number }) => (
     onClick={() => void import('./calendar.tsx').then((m) => m.subscribe(tribe))}
   >
     <Icon name="event" small />
-    <span class={tribe ? 'roomy-word' : undefined}>{say.subscribe}</span>
+    <span class={tribe ? 'roomy-word' : undefined}>{strings.subscribe}</span>
   </button>
 );
 
@@ -78,7 +78,7 @@ export function TribeEvents({
   return (
     <>
       <div class="acts planning">
-        <div class="tabs" role="group" aria-label={say.which}>
+        <div class="tabs" role="group" aria-label={strings.which}>
           {[false, true].map((r) => (
             <button
               key={r}
@@ -87,7 +87,7 @@ export function TribeEvents({
                 recent.value = r;
               }}
             >
-              {r ? say.recent : say.coming}
+              {r ? strings.recent : strings.coming}
             </button>
           ))}
         </div>
@@ -100,7 +100,7 @@ export function TribeEvents({
               onClick={() => void import('./form.tsx').then((m) => m.announce(conversation))}
             >
               <Icon name="plus" small />
-              {say.newEvent}
+              {strings.newEvent}
             </button>
           )}
         </p>
@@ -108,24 +108,24 @@ export function TribeEvents({
       {recent.value ? (
         <Recent conversation={conversation} />
       ) : (
-        <Ahead conversation={conversation} says={organises ? say.announceFirst : member ? undefined : say.joinToSee} />
+        <UpcomingList conversation={conversation} says={organises ? strings.announceFirst : member ? undefined : strings.joinToSee} />
       )}
     </>
   );
 }
 
-function Ahead({ conversation: conversation_id, says }: { conversation: number; says?: string }) {
-  const { list, more } = useListed(
+function UpcomingList({ conversation: conversation_id, says }: { conversation: number; says?: string }) {
+  const { list, more } = usePagedQuery(
     (cursor) => call('Meetups.List', { conversation_id, cursor }),
     (r) => r.meetups,
-    (event) => touches(event, conversation_id),
+    (event) => affectsMeetup(event, conversation_id),
     keyOf,
   );
   return (
     <>
       {/* biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading) */}
       <Agenda all={list && list.items}>
-        {!list?.page.cursor && <Nothing icon="event" title={say.noEvents} says={says} />}
+        {!list?.page.cursor && <EmptyState icon="event" title={strings.noEvents} says={says} />}
       </Agenda>
       {list?.page.cursor && (
         <button class="button" onClick={() => void more()}>
@@ -140,7 +140,7 @@ function Ahead({ conversation: conversation_id, says }: { conversation: number; 
 const [mostPages, longestPage] = [10, 50];
 
 function Recent({ conversation: conversation_id }: { conversation: number }) {
-  const [{ value: all }] = useAsked(
+  const [{ value: all }] = useQuery(
     async () => {
       const got: MeetupItem[] = [];
       for (let [cursor, pages] = ['', 0]; pages < mostPages; pages++) {
@@ -151,20 +151,20 @@ function Recent({ conversation: conversation_id }: { conversation: number }) {
       }
       return got;
     },
-    (event) => event.type !== 'AttendanceChanged' && touches(event, conversation_id),
+    (event) => event.type !== 'AttendanceChanged' && affectsMeetup(event, conversation_id),
   );
   return (
     // biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading)
     <Agenda all={all && all.filter(isOver).reverse()}>
-      <Nothing icon="clock" title={say.noRecent} />
+      <EmptyState icon="clock" title={strings.noRecent} />
     </Agenda>
   );
 }
 
 export function MyEvents() {
-  const [{ value: all }] = useAsked(
+  const [{ value: all }] = useQuery(
     async () => (await call('Meetups.Mine', {})).meetups ?? [],
-    (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || touches(event, event.conversation),
+    (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || affectsMeetup(event, event.conversation),
   );
   return (
     <>
@@ -172,9 +172,9 @@ export function MyEvents() {
         <Subscribe tribe={0} />
       </p>
       <Agenda all={all && unhidden(all)} away>
-        <Nothing icon="event" title={say.noneOfMine} says={say.noneOfMineSays} />
+        <EmptyState icon="event" title={strings.noneOfMine} says={strings.noneOfMineSays} />
       </Agenda>
-      {all?.length === longestPage && <p class="small faint">{say.onlyFirst(longestPage)}</p>}
+      {all?.length === longestPage && <p class="small faint">{strings.onlyFirst(longestPage)}</p>}
     </>
   );
 }
@@ -190,9 +190,9 @@ function Agenda({
   children: ComponentChildren;
 }) {
   if (all === undefined)
-    return open.value ? null : <Nothing icon="clock" title={t.offline} says={say.needsConnection} />;
+    return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />;
   if (!all?.length) return <>{children}</>;
-  const months = Map.groupBy(all, (g) => format(g.starts_at!, 'month', { month: 'long', year: 'numeric' }));
+  const months = Map.groupBy(all, (g) => cachedFormatter(g.starts_at!, 'month', { month: 'long', year: 'numeric' }));
   return (
     <>
       {[...months].map(([month, dates]) => (

@@ -5,18 +5,18 @@ import type { PostNotice } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
-import { brief } from '../i18n/all.ts';
+import { formatShortTime } from '../i18n/all.ts';
 import { activity } from '../tribes/activity.ts';
-import { useAsked } from '../tribes/queries.ts';
-import { toDate, touches } from './upcoming.ts';
-import { dotted, isOn, Leaf, standing } from './row.tsx';
-import { beginning, span } from './times.ts';
-import { say } from './strings.ts';
+import { useQuery } from '../tribes/queries.ts';
+import { toDate, affectsMeetup } from './upcoming.ts';
+import { joinWithDots, isActive, DateBadge, statusLabel } from './row.tsx';
+import { formatStart, formatRange } from './times.ts';
+import { strings } from './strings.ts';
 
 const useMeetup = (conversation_id: number, seq: number, date?: number) =>
-  useAsked(
+  useQuery(
     async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
-    (event) => touches(event, conversation_id, seq),
+    (event) => affectsMeetup(event, conversation_id, seq),
   )[0].value;
 
 /** MeetupNotice leads to its date or, if the post is gone, to the other meetups of the tribe. */
@@ -29,7 +29,7 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
       {g ? (
-        <Leaf of={g} lit />
+        <DateBadge of={g} lit />
       ) : (
         <i class="face add gone">
           <Icon name="event" />
@@ -39,13 +39,13 @@ export function MeetupNotice({ notice, title }: { notice: PostNotice; title: str
         <b>{title}</b>
         <span class="small soft three" dir="auto">
           {g
-            ? dotted(g.title, beginning(g.starts_at!))
+            ? joinWithDots(g.title, formatStart(g.starts_at!))
             : g === null
-              ? dotted(dialog(conversation_id)?.info?.name, say.isGone)
+              ? joinWithDots(dialog(conversation_id)?.info?.name, strings.isGone)
               : '…'}
         </span>
       </span>
-      <time class="small faint">{brief(at)}</time>
+      <time class="small faint">{formatShortTime(at)}</time>
     </a>
   );
 }
@@ -54,15 +54,15 @@ export function SharedMeetup({ conversation, seq, plain }: { conversation: numbe
   const g = useMeetup(conversation, seq);
   return g === undefined ? null : (
     <a class="handed" href={toTribe(conversation, seq)} tabIndex={-1}>
-      {g && <Leaf of={g} lit />}
+      {g && <DateBadge of={g} lit />}
       {g ? (
         <span class="grow">
           <b class="cut" dir="auto">
             {g.title}
           </b>
-          <span class="small cut">{span(g)}</span>
+          <span class="small cut">{formatRange(g)}</span>
           <span class={g.cancelled ? 'small wrong cut' : 'small soft cut'} dir="auto">
-            {isOn(g) ? g.tribe : standing(g)}
+            {isActive(g) ? g.tribe : statusLabel(g)}
           </span>
         </span>
       ) : (

@@ -2,11 +2,11 @@
 
 import { signal } from '@preact/signals';
 import type { MeetupItem } from '../api/types.gen.ts';
-import { onDevice, serverNow } from '../store/time.ts';
-import { format } from '../i18n/all.ts';
+import { toDeviceDelay, serverNow } from '../store/time.ts';
+import { cachedFormatter } from '../i18n/all.ts';
 import { toDate } from './upcoming.ts';
-import { beginning, day, minute, span } from './times.ts';
-import { say } from './strings.ts';
+import { formatStart, day, minute, formatRange } from './times.ts';
+import { strings } from './strings.ts';
 import './meetups.css';
 
 let timer = 0;
@@ -16,7 +16,7 @@ const ticks = signal(0, {
       () => {
         ticks.value++;
       },
-      onDevice(minute / 2),
+      toDeviceDelay(minute / 2),
     );
   },
   unwatched() {
@@ -31,7 +31,7 @@ export function now() {
 }
 
 export const isOver = (g: MeetupItem) => g.ends_at! <= now();
-export const isOn = (g: MeetupItem) => !g.cancelled && !isOver(g);
+export const isActive = (g: MeetupItem) => !g.cancelled && !isOver(g);
 
 /** isFull says whether somebody with so many guests must wait. They also must while seats are kept for the first who waits: nobody overtakes. */
 export const isFull = ({ seats = 0, going = 0, waiting = 0 }: MeetupItem, guests = 0) =>
@@ -39,35 +39,35 @@ export const isFull = ({ seats = 0, going = 0, waiting = 0 }: MeetupItem, guests
 
 export const keyOf = (g: MeetupItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
 
-export const dotted = (...parts: unknown[]) => parts.filter(Boolean).join(' · ');
+export const joinWithDots = (...parts: unknown[]) => parts.filter(Boolean).join(' · ');
 
-/** Leaf is a leaf of a calendar. Within the coming week it has the weekday, otherwise the month. The date is written beside it, too. */
-export function Leaf({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; top?: 'weekday' | 'month' }) {
+/** DateBadge is a leaf of a calendar. Within the coming week it has the weekday, otherwise the month. The date is written beside it, too. */
+export function DateBadge({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; top?: 'weekday' | 'month' }) {
   const at = g.starts_at!;
   const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
   return (
     <span class={`leaf${g.cancelled ? ' off' : lit && !isOver(g) ? ' lit' : ''}`} aria-hidden="true">
-      <span>{format(at, `leaf ${above}`, { [above]: 'short' })}</span>
+      <span>{cachedFormatter(at, `leaf ${above}`, { [above]: 'short' })}</span>
       <b>{new Date(at).getDate()}</b>
     </span>
   );
 }
 
-/** room says how many seats are left, if they are limited. */
-export const room = (g: MeetupItem) => (isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '');
+/** seatsLabel says how many seats are left, if they are limited. */
+export const seatsLabel = (g: MeetupItem) => (isFull(g) ? strings.full : g.seats ? strings.seatsLeft(g.seats - (g.going ?? 0)) : '');
 
-/** standing is what matters most to this reader about a date. */
-export function standing(g: MeetupItem): string {
+/** statusLabel is what matters most to this reader about a date. */
+export function statusLabel(g: MeetupItem): string {
   const { going = 0, mine: { state, place = 0 } = {} } = g;
-  if (g.cancelled) return say.calledOff;
-  if (isOver(g)) return dotted(say.over, going && say.went(going));
-  if (state === 'WAITING') return dotted(say.full, say.youWait(place));
-  if (state === 'REMOVED_BY_ORGANISER') return say.turnedAway;
-  const own = g.organises ? say.youOrganise : state === 'GOING' ? say.youGo : state === 'MAYBE' && say.youMay;
-  return own ? dotted(own, going && say.going(going)) : dotted(going ? say.going(going) : say.nobodyYet, room(g));
+  if (g.cancelled) return strings.calledOff;
+  if (isOver(g)) return joinWithDots(strings.over, going && strings.went(going));
+  if (state === 'WAITING') return joinWithDots(strings.full, strings.youWait(place));
+  if (state === 'REMOVED_BY_ORGANISER') return strings.turnedAway;
+  const own = g.organises ? strings.youOrganise : state === 'GOING' ? strings.youGo : state === 'MAYBE' && strings.youMay;
+  return own ? joinWithDots(own, going && strings.going(going)) : joinWithDots(going ? strings.going(going) : strings.nobodyYet, seatsLabel(g));
 }
 
-interface Shown {
+interface RowProps {
   item: MeetupItem;
   away?: boolean; // It stands among those of other tribes, so it says where it is from.
   brief?: boolean; // There is room for two lines only.
@@ -75,19 +75,19 @@ interface Shown {
 }
 
 /** MeetupRow leads to its date. It asks the server nothing, so a list may have many. */
-export function MeetupRow({ item: g, away, brief, top }: Shown) {
+export function MeetupRow({ item: g, away, brief, top }: RowProps) {
   return (
     <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>
-      <Leaf of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />
+      <DateBadge of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />
       <span class="grow">
         <b class={g.cancelled ? 'cut struck' : 'cut'} dir="auto">
           {g.title}
         </b>
         {brief ? (
-          <span class="sr">{beginning(g.starts_at!)}</span>
+          <span class="sr">{formatStart(g.starts_at!)}</span>
         ) : (
           <span class="small soft">
-            {span(g)}
+            {formatRange(g)}
             {away && g.tribe && (
               <>
                 {' '}
@@ -96,7 +96,7 @@ export function MeetupRow({ item: g, away, brief, top }: Shown) {
             )}
           </span>
         )}
-        <span class={g.cancelled ? 'small wrong' : 'small faint'}>{standing(g)}</span>
+        <span class={g.cancelled ? 'small wrong' : 'small faint'}>{statusLabel(g)}</span>
       </span>
     </a>
   );

@@ -1,59 +1,59 @@
 // Saying whether one comes, and the ticket of whoever has a seat.
 
 import { signal, useSignal } from '@preact/signals';
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { AnswerMeetupRequest, AttendanceState, MeetupItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { pending, post, refusal } from '../store/outbox.ts';
-import { soon } from '../store/sync.ts';
+import { pending, enqueue, lastError } from '../store/outbox.ts';
+import { scheduleSync } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { sentence } from '../tribes/common.tsx';
-import type { Live } from './card.tsx';
-import { dotted, isFull, isOn, standing } from './row.tsx';
-import { say } from './strings.ts';
+import { errorMessage } from '../tribes/common.tsx';
+import type { MeetupState } from './card.tsx';
+import { joinWithDots, isFull, isActive, statusLabel } from './row.tsx';
+import { strings } from './strings.ts';
 
-type Answer = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
+type Rsvp = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
 
 const answers = ['GOING', 'MAYBE', 'NOT_GOING'] as const;
 
 /** wished is what the person has chosen for each meetup during this visit. It holds on all its cards, and for its other dates. */
-const wished = signal<Readonly<Record<string, Answer>>>({});
+const wished = signal<Readonly<Record<string, Rsvp>>>({});
 
 /**
- * Answering has buttons and no radios: an arrow key must not give a seat away. Pressing the one that is down takes the answer back.
+ * RsvpButtons has buttons and no radios: an arrow key must not give a seat away. Pressing the one that is down takes the answer back.
  * With `wishes` there are guests and "don't list me", which can be chosen before the answer, so that nobody is listed for a moment.
  */
-export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
+export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boolean }) {
   const { conversation_id = 0, seq, date, mine = {} } = g;
   const key = `${conversation_id} ${seq}`;
   const wish = wished.value[key] ?? {};
-  const sent = useSignal<Answer | undefined>(undefined); // Until the server has said what has become of it.
+  const sent = useSignal<Rsvp | undefined>(undefined); // Until the server has said what has become of it.
   const sending =
     pending('Meetups.Answer', conversation_id).findLast(({ request }) => request.seq === seq && request.date === date)
       ?.request ?? sent.value;
-  if (!isOn(g) || g.organises) return null;
+  if (!isActive(g) || g.organises) return null;
   if (!g.member)
     return (
       <button class="button" onClick={() => void join(conversation_id, renew)}>
-        {say.joinToAnswer}
+        {strings.joinToAnswer}
       </button>
     );
   if (mine.state === 'REMOVED_BY_ORGANISER')
     return (
       <p class="notice" role="status">
         <Icon name="block" />
-        {say.turnedAway}
+        {strings.turnedAway}
       </p>
     );
   const [seated, queued] = [mine.state === 'GOING', mine.state === 'WAITING'];
   const { state, ...rest } = sending ?? { ...mine, state: queued ? 'GOING' : mine.state };
   const guests = (state === 'GOING' ? rest.guests : Math.min(wish.guests ?? 0, g.guests ?? 0)) ?? 0;
   const unlisted = Boolean(state ? rest.unlisted : wish.unlisted);
-  const send = async (change: Answer) => {
+  const send = async (change: Rsvp) => {
     const answer = { state, guests, unlisted, ...change };
     [sent.value, wished.value] = [answer, { ...wished.value, [key]: answer }];
-    await post('Meetups.Answer', {
+    await enqueue('Meetups.Answer', {
       conversation_id,
       seq,
       date,
@@ -66,18 +66,18 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   const press = (to: AttendanceState, e: MouseEvent) => {
     if (to === state && (sending || e.detail > 1)) return; // A double click does not take the answer back.
     const act = () => void send({ state: to === state ? undefined : to });
-    if (state === 'GOING' && queued) confirm(say.giveUpPlace, say.giveUpPlaceSays, say.leaveList, act);
-    else if (state === 'GOING' && seated && g.seats) confirm(say.giveUpSeat, say.giveUpSeatSays, say.giveUp, act);
+    if (state === 'GOING' && queued) confirm(strings.giveUpPlace, strings.giveUpPlaceSays, strings.leaveList, act);
+    else if (state === 'GOING' && seated && g.seats) confirm(strings.giveUpSeat, strings.giveUpSeatSays, strings.giveUp, act);
     else act();
   };
-  const want = (change: Answer, tell: unknown) => {
+  const want = (change: Rsvp, tell: unknown) => {
     if (tell) void send(change);
     else wished.value = { ...wished.value, [key]: { ...wish, ...change } };
   };
-  const going = queued ? say.answers.WAITING : !seated && isFull(g, guests) ? say.wait : say.answers.GOING;
+  const going = queued ? strings.answers.WAITING : !seated && isFull(g, guests) ? strings.wait : strings.answers.GOING;
   return (
     <div class="answering">
-      <div class="replies" role="group" aria-label={say.areYouGoing}>
+      <div class="replies" role="group" aria-label={strings.areYouGoing}>
         {answers.map((a) => (
           <button
             key={a}
@@ -86,37 +86,37 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
             onClick={(e) => press(a, e)}
           >
             {a === state && <Icon name={sending || queued ? 'clock' : 'check'} small />}
-            {a === 'GOING' ? going : say.answers[a]}
+            {a === 'GOING' ? going : strings.answers[a]}
           </button>
         ))}
       </div>
       <p class={queued ? 'small soft' : 'sr'} role="status">
         {queued ? (
           <>
-            <b>{standing(g)}</b>
+            <b>{statusLabel(g)}</b>
             {wishes && (
               <>
                 <br />
-                {say.waitSays}
+                {strings.waitSays}
               </>
             )}
           </>
         ) : sending ? (
-          sentence(t.sending)
+          errorMessage(t.sending)
         ) : (
-          seated && say.youGo
+          seated && strings.youGo
         )}
       </p>
       {wishes && state !== 'NOT_GOING' && (
         <div class="wishes small">
-          <label title={say.unlistedSays}>
+          <label title={strings.unlistedSays}>
             <input
               type="checkbox"
               checked={unlisted}
-              aria-description={say.unlistedSays}
+              aria-description={strings.unlistedSays}
               onChange={(e) => want({ unlisted: e.currentTarget.checked }, state)}
             />
-            {say.unlisted}
+            {strings.unlisted}
           </label>
           {Boolean(g.guests || guests) && (
             <Guests
@@ -133,10 +133,10 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
 
 const Guests = ({ now, most, set }: { now: number; most: number; set: (n: number) => void }) => (
   <span class="value">
-    <select aria-label={say.guests} value={now} onChange={(e) => set(e.currentTarget.selectedIndex)}>
+    <select aria-label={strings.guests} value={now} onChange={(e) => set(e.currentTarget.selectedIndex)}>
       {Array.from({ length: most + 1 }, (_, n) => (
         <option key={n} value={n}>
-          {n ? say.withGuests(n) : say.alone}
+          {n ? strings.withGuests(n) : strings.alone}
         </option>
       ))}
     </select>
@@ -151,28 +151,28 @@ async function join(conversation_id: number, renew: () => Promise<void>) {
     if (join_rule === 'BY_REQUEST')
       return void import('../tribes/manage.tsx').then((m) =>
         m.askToJoin({ conversation_id, question }, async () => {
-          refusal.value = say.requested;
+          lastError.value = strings.requested;
         }),
       );
-    await post('Groups.Join', { conversation_id });
-    soon();
+    await enqueue('Groups.Join', { conversation_id });
+    scheduleSync();
     await renew();
   } catch (no) {
-    refusal.value = (no as Refused).passing ? t.offline : (no as Refused).message;
+    lastError.value = (no as ApiError).passing ? t.offline : (no as ApiError).message;
   }
 }
 
 export function Ticket({ g }: { g: MeetupItem }) {
   const { code, guests = 0, arrived } = g.mine ?? {};
-  if (!code || !isOn(g)) return null;
+  if (!code || !isActive(g)) return null;
   return (
-    <div class="ticket" role="group" aria-label={say.ticket}>
+    <div class="ticket" role="group" aria-label={strings.ticket}>
       <p class="grow">
         <b>
           {arrived && <Icon name="check" small />}
-          {dotted(arrived ? say.checkedIn : say.ticket, guests && say.withGuests(guests))}
+          {joinWithDots(arrived ? strings.checkedIn : strings.ticket, guests && strings.withGuests(guests))}
         </b>
-        {!arrived && <span class="small">{say.ticketSays}</span>}
+        {!arrived && <span class="small">{strings.ticketSays}</span>}
       </p>
       <code dir="ltr" translate={false}>
         {code}

@@ -2,16 +2,16 @@
 // into a moment, so that one place decides about the hours that clocks skip or show twice.
 
 import { serverNow } from '../store/time.ts';
-import { format, language, within } from '../i18n/index.ts';
+import { cachedFormatter, language, formatRelative } from '../i18n/index.ts';
 
 export const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 
 export const ownZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** knows says whether this browser has a zone. The server's list may be newer. */
-export function knows(zone: string): boolean {
+/** isKnownZone says whether this browser has a zone. The server's list may be newer. */
+export function isKnownZone(zone: string): boolean {
   try {
-    return Boolean(wall(0, zone));
+    return Boolean(wallTime(0, zone));
   } catch {
     return false;
   }
@@ -19,7 +19,7 @@ export function knows(zone: string): boolean {
 
 const walls = new Map<string, Intl.DateTimeFormat>();
 
-export function wall(at: number, timeZone: string): string {
+export function wallTime(at: number, timeZone: string): string {
   if (!walls.has(timeZone))
     walls.set(
       timeZone,
@@ -42,13 +42,13 @@ export function wall(at: number, timeZone: string): string {
   return `${p.year}-${p.month}-${p.day}T${p.hour}:${p.minute}`;
 }
 
-export interface Walls {
+export interface WallTimeRange {
   starts: string;
   ends: string;
 }
 
 /** startingAt takes the end along. While a year is half typed there is no length to keep, and the end stays. */
-export function startingAt({ starts, ends }: Walls, next: string): Walls {
+export function startingAt({ starts, ends }: WallTimeRange, next: string): WallTimeRange {
   const read = (time: string) => Date.parse(`${time}Z`);
   const end = new Date(read(next) + read(ends) - read(starts));
   return {
@@ -57,7 +57,7 @@ export function startingAt({ starts, ends }: Walls, next: string): Walls {
   };
 }
 
-interface Timed {
+interface TimeRange {
   starts_at?: number;
   ends_at?: number;
   zone?: string;
@@ -66,7 +66,7 @@ interface Timed {
 /** dayOf has the year if it is more than half a year away. */
 export function dayOf(at: number, timeZone = ownZone()): string {
   const year = Math.abs(at - serverNow()) > 183 * day ? 'numeric' : undefined;
-  return format(at, `meetup ${timeZone} ${year}`, {
+  return cachedFormatter(at, `meetup ${timeZone} ${year}`, {
     timeZone,
     weekday: 'short',
     day: 'numeric',
@@ -76,33 +76,33 @@ export function dayOf(at: number, timeZone = ownZone()): string {
 }
 
 const clock = (at: number, timeZone: string) =>
-  format(at, `clock ${timeZone}`, { timeZone, hour: '2-digit', minute: '2-digit' });
+  cachedFormatter(at, `clock ${timeZone}`, { timeZone, hour: '2-digit', minute: '2-digit' });
 
-export const beginning = (at: number, zone = ownZone()) => `${dayOf(at, zone)}, ${clock(at, zone)}`;
+export const formatStart = (at: number, zone = ownZone()) => `${dayOf(at, zone)}, ${clock(at, zone)}`;
 
-/** span is from when until when. Without `dated` the first day goes without saying. */
-export function span({ starts_at = 0, ends_at = 0 }: Timed, zone = ownZone(), dated = true): string {
-  const oneDay = wall(starts_at, zone).slice(0, 10) === wall(ends_at, zone).slice(0, 10);
-  return `${(dated ? beginning : clock)(starts_at, zone)} – ${(oneDay ? clock : beginning)(ends_at, zone)}`;
+/** formatRange is from when until when. Without `dated` the first day goes without saying. */
+export function formatRange({ starts_at = 0, ends_at = 0 }: TimeRange, zone = ownZone(), dated = true): string {
+  const oneDay = wallTime(starts_at, zone).slice(0, 10) === wallTime(ends_at, zone).slice(0, 10);
+  return `${(dated ? formatStart : clock)(starts_at, zone)} – ${(oneDay ? clock : formatStart)(ends_at, zone)}`;
 }
 
-/** spanThere is the span on the clocks of the meetup, if these show something else than the reader's. */
-export function spanThere(g: Timed, own = ownZone()): string | undefined {
+/** formatRangeInZone is the span on the clocks of the meetup, if these show something else than the reader's. */
+export function formatRangeInZone(g: TimeRange, own = ownZone()): string | undefined {
   const { starts_at = 0, ends_at = 0, zone = 'UTC' } = g;
-  if (!knows(zone) || [starts_at, ends_at].every((at) => wall(at, zone) === wall(at, own))) return undefined;
-  return span(g, zone, wall(starts_at, zone).slice(0, 10) !== wall(starts_at, own).slice(0, 10));
+  if (!isKnownZone(zone) || [starts_at, ends_at].every((at) => wallTime(at, zone) === wallTime(at, own))) return undefined;
+  return formatRange(g, zone, wallTime(starts_at, zone).slice(0, 10) !== wallTime(starts_at, own).slice(0, 10));
 }
 
 export function zoneName(timeZone = 'UTC', at = serverNow()): string {
-  if (timeZone === 'UTC' || !knows(timeZone)) return timeZone;
+  if (timeZone === 'UTC' || !isKnownZone(timeZone)) return timeZone;
   return new Intl.DateTimeFormat(language.value, { timeZone, timeZoneName: 'longGeneric' })
     .formatToParts(at)
     .find((p) => p.type === 'timeZoneName')!.value;
 }
 
-/** until says in how long: in 13 hours. */
-export function until(ms: number): string {
+/** formatTimeUntil says in how long: in 13 hours. */
+export function formatTimeUntil(ms: number): string {
   if (ms < hour - minute) return new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute');
   const midnight = (after: number) => new Date(serverNow() + after).setHours(0, 0, 0, 0);
-  return within((ms < day ? ms : Math.max(day, midnight(ms) - midnight(0))) / 1000);
+  return formatRelative((ms < day ? ms : Math.max(day, midnight(ms) - midnight(0))) / 1000);
 }

@@ -3,35 +3,35 @@
 import { moderates, rank, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
-import { closeMenu, openMenu, type Item } from '../ui/menu.tsx';
+import { closeMenu, openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { t } from '../i18n/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
-import { choose } from './selection.ts';
-import { answer, edit, editable } from './composer.tsx';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
+import { toggleSelected } from './selection.ts';
+import { replyTo, edit, editable } from './composer.tsx';
 import { pickEmoji } from './pick-emoji.ts';
 import { forwardable, openForward } from './forward.ts';
 import { revocable } from './limits.ts';
 import { isPinned, setPinned } from './pins.tsx';
-import { isOver, isPoll, pollNow } from './polls.ts';
+import { isOver, isPoll, pollState } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';
-import { openWho } from './open-participants.ts';
+import { openParticipants } from './open-participants.ts';
 
 /** quick are the reactions that are one tap away. */
 const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
-type Act = 'send' | 'invite' | 'change_info' | 'pin';
+type Permission = 'send' | 'invite' | 'change_info' | 'pin';
 
 /** may says whether the person may do something in a conversation. */
-export function may(d: Dialog, act: Act): boolean {
+export function may(d: Dialog, act: Permission): boolean {
   if (d.peer) return d.side !== 'CLOSED';
-  if (d.info?.custom_rights) return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Act>));
+  if (d.info?.custom_rights) return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
   const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
 }
@@ -46,16 +46,16 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
   const voice = Boolean(message.body.content?.voice);
-  const items: (Item | false | undefined)[] = [
-    may(d, 'send') && { icon: 'reply', name: t.reply, act: () => answer(conversation, message) },
+  const items: (MenuItem | false | undefined)[] = [
+    may(d, 'send') && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     !kept &&
       forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
     (text || voice) &&
-      mayLeave(d, message.body) && {
+      isTranslatable(d, message.body) && {
         icon: 'globe',
-        name: isAsked(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate,
-        act: async () => (await translating()).toggle(`${conversation}/${seq}`, voice),
+        name: isRequested(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate,
+        act: async () => (await loadTranslationView()).toggle(`${conversation}/${seq}`, voice),
       },
     editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && {
@@ -67,7 +67,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     closable(d, message) && {
       icon: 'poll',
       name: t.closePoll,
-      act: () => void post('Polls.Close', { conversation_id: conversation, seq }),
+      act: () => void enqueue('Polls.Close', { conversation_id: conversation, seq }),
     },
     !mine &&
       message.by &&
@@ -76,13 +76,13 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.profileOf(nameOf(person(message.by))),
         act: () => void openPerson(message.by!),
       },
-    tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openWho('reads', d, message) },
+    tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openParticipants('reads', d, message) },
     hasReactions(conversation, seq) && {
       icon: 'smile',
       name: t.who.reactions,
-      act: () => void openWho('reactions', d, message),
+      act: () => void openParticipants('reactions', d, message),
     },
-    { icon: 'check', name: t.select, act: () => choose(conversation, message) },
+    { icon: 'check', name: t.select, act: () => toggleSelected(conversation, message) },
     !mine &&
       message.by &&
       d.info?.type === 'GROUP' &&
@@ -112,10 +112,10 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
           t.deleteForAllAsk,
           t.deleteForAllSays,
           t.deleteForAll,
-          () => void post('Messages.Revoke', { conversation_id: conversation, seq }),
+          () => void enqueue('Messages.Revoke', { conversation_id: conversation, seq }),
         ),
     },
-  ].map((i) => i || undefined) as (Item | undefined)[];
+  ].map((i) => i || undefined) as (MenuItem | undefined)[];
   openMenu(
     event,
     t.messageMenu,
@@ -153,7 +153,7 @@ const tellsReaders = (d: Dialog, { by, at }: Message) =>
 
 /** closable says whether the person can end a poll: their own, or as an admin any. */
 function closable(d: Dialog, message: Message): boolean {
-  const poll = isPoll(message.body) && pollNow(d.conversation_id!, message.seq);
+  const poll = isPoll(message.body) && pollState(d.conversation_id!, message.seq);
   return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && moderates(d, 'DELETE_MESSAGES'))));
 }
 
@@ -165,5 +165,5 @@ export function remove(conversation: number, seqs: number[]) {
   const there = log(conversation);
   setTimeout(focusLog); // After a menu has given the focus back to what is gone.
   there.value = without(there.value, seqs);
-  void post('Messages.Delete', { conversation_id: conversation, seqs });
+  void enqueue('Messages.Delete', { conversation_id: conversation, seqs });
 }

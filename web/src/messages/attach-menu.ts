@@ -2,15 +2,15 @@
 
 import { h } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
-import { pick } from '../files/picker.ts';
+import { pickFiles } from '../files/picker.ts';
 import { openMenu } from '../ui/menu.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
 
-export function addMenu(event: Event, dialog: Dialog) {
+export function attachMenu(event: Event, dialog: Dialog) {
   openMenu(event, t.add, [
-    { icon: 'photo', name: t.photoOrVideo, act: () => pick(dialog, false) },
-    { icon: 'file', name: t.file, act: () => pick(dialog, true) },
+    { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
+    { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     {
       icon: 'poll',
       name: t.poll,
@@ -23,8 +23,8 @@ export function addMenu(event: Event, dialog: Dialog) {
       icon: 'place',
       name: t.location,
       async act() {
-        const { Start } = await import('../location/start.tsx');
-        openSheet(() => h(Start, { dialog }));
+        const { ShareLocation } = await import('../location/start.tsx');
+        openSheet(() => h(ShareLocation, { dialog }));
       },
     },
   ]);

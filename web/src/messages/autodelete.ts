@@ -1,19 +1,19 @@
 // After how many seconds the new messages of a conversation delete themselves.
 
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import { load, save } from '../store/persist.ts';
-import { autoDelete, shortest } from '../store/outbox.ts';
+import { autoDelete, shortestAutoDelete } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 
 const keyOf = (conversation: number) => `timer:${conversation}`;
 
 /** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
 export function useAutoDelete(conversation_id: number) {
   const seconds = autoDelete(conversation_id);
-  const least = shortest(conversation_id);
+  const least = shortestAutoDelete(conversation_id);
   useEffect(() => {
     const key = keyOf(conversation_id);
     if (seconds.value === undefined) {
@@ -26,7 +26,7 @@ export function useAutoDelete(conversation_id: number) {
     void save(key, least.value && [seconds.value, least.value]);
   }, [conversation_id, seconds.value, least.value]);
   useEffect(() => {
-    if (!open.value) return;
+    if (!connected.value) return;
     const ask = () =>
       void call('Timers.AutoDelete', { conversation_id }).then(
         (r) => {
@@ -35,18 +35,18 @@ export function useAutoDelete(conversation_id: number) {
         () => {},
       ); // The next connection asks again.
     ask();
-    return hear((event) => {
-      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) paced(ask); // An older answer may be on its way.
+    return onEvent((event) => {
+      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) throttled(ask); // An older answer may be on its way.
       // A closed side hears of no change. The screen opens it at once, but the conversation answers only after this event.
       if (event.type === 'DialogJoined' && event.body.conversation_id === conversation_id) ask();
     });
-  }, [conversation_id, open.value]);
+  }, [conversation_id, connected.value]);
   return seconds;
 }
 
-hear((event) => {
+onEvent((event) => {
   if (event.type === 'DialogLeft') void save(keyOf(event.body.conversation_id!), undefined);
   if (event.type !== 'AutoDeleteChanged') return;
   autoDelete(event.conversation!).value = event.body.seconds ?? 0;
-  if (event.by === me.value) shortest(event.conversation!).value = undefined;
+  if (event.by === me.value) shortestAutoDelete(event.conversation!).value = undefined;
 });

@@ -1,41 +1,41 @@
 // One message on the screen.
 
-import { open as online } from '../api/socket.ts';
+import { connected as online } from '../api/socket.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
-import { again, discard, pending, uploading, type Sending } from '../store/outbox.ts';
+import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
-import { answers } from '../assistant/entry.tsx';
+import { answersModule } from '../assistant/entry.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
-import { Carried, frameOf } from '../files/frame.tsx';
+import { AttachmentFrame, frameOf } from '../files/frame.tsx';
 import { Views } from '../groups/views.tsx';
-import { hue, isArt } from '../ui/avatar.tsx';
+import { hue, isBundledImage } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
+import { UserBadge } from '../ui/badge.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { toChat } from '../route.ts';
-import { clock, moment, t } from '../i18n/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { formatTime, formatDateTime, t } from '../i18n/index.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 import { messageMenu } from './actions.tsx';
-import { choosing } from './selection.ts';
-import { gist } from './preview.ts';
+import { selectionHandlers } from './selection.ts';
+import { previewText } from './preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
-import { Words } from './message-text.tsx';
+import { MessageText } from './message-text.tsx';
 
-interface Shown {
+interface BubbleProps {
   dialog: Dialog;
   message: Message;
   named: boolean;
   read?: boolean;
 }
 
-export function Bubble({ dialog: d, message, named, read }: Shown) {
+export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const conversation = d.conversation_id!;
   const edit =
     message.by === me.value && pending('Messages.Edit', conversation).findLast((s) => s.request.seq === message.seq);
@@ -51,20 +51,20 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
     );
   }
   const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
-  const picture = trusted ? pictureOf(body) : undefined;
+  const imageUrl = trusted ? bundledImageOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
-  const Generated = body.generated && answers()?.Generated;
+  const Generated = body.generated && answersModule()?.GeneratedMessage;
   return (
     <div
-      class={`bubble ${picture ? 'photo' : (frame?.kind ?? '')}`}
+      class={`bubble ${imageUrl ? 'photo' : (frame?.kind ?? '')}`}
       style={frame?.style}
       data-seq={message.seq}
       tabIndex={-1}
       data-item
       {...opens(open)}
-      {...choosing(conversation, message)}
+      {...selectionHandlers(conversation, message)}
     >
-      <span class="sr">{`${by}, ${clock(message.at)}: `}</span>
+      <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
       {named && message.by && (
         <button
           class="by"
@@ -75,7 +75,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
           onClick={() => void openPerson(message.by!)}
         >
           <span class="cut">{by}</span>
-          <Mark of={person(message.by)} />
+          <UserBadge of={person(message.by)} />
         </button>
       )}
       {(body.system || (named && !message.by && !hasPosts(d))) && (
@@ -93,27 +93,27 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
         <Poll dialog={d} message={message} />
       ) : body.content.location || body.content.live ? (
         <div class="located">
-          <Lazy load={place} what="Located" props={{ content: body.content, conversation, seq: message.seq }} quiet />
+          <Lazy load={place} what="LocationMessage" props={{ content: body.content, conversation, seq: message.seq }} quiet />
         </div>
       ) : body.content.shared_post && trusted ? (
         <div class="located handing">
           <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
         </div>
       ) : frame ? (
-        <Carried content={body.content} conversation={conversation} message={message} />
+        <AttachmentFrame content={body.content} conversation={conversation} message={message} />
       ) : (
-        <Content message={body} picture={picture} />
+        <Content message={body} imageUrl={imageUrl} />
       )}
-      {(isAsked(d, message.seq) || (isAsked(d) && message.by !== me.value && !body.content.voice)) &&
-        mayLeave(d, body) && (
+      {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value && !body.content.voice)) &&
+        isTranslatable(d, body) && (
           <Lazy
-            load={translating}
-            what="Translated"
-            props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isAsked(d, message.seq) }}
+            load={loadTranslationView}
+            what="MessageTranslation"
+            props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isRequested(d, message.seq) }}
             quiet
           />
         )}
-      <span class="at" title={moment(message.at)}>
+      <span class="at" title={formatDateTime(message.at)}>
         {body.generated && !body.generated.notice && (
           <>
             <Icon name="ask" small />
@@ -129,7 +129,7 @@ export function Bubble({ dialog: d, message, named, read }: Shown) {
         )}
         <time dateTime={new Date(message.at).toISOString()}>
           {body.edited_at ? `${t.edited} ` : ''}
-          {clock(message.at)}
+          {formatTime(message.at)}
         </time>
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
       </span>
@@ -150,25 +150,25 @@ const opens = (menu: (e: Event) => void) => ({
   },
 });
 
-/** pictureOf returns the address of a picture that comes with the page. */
-function pictureOf(message: Message['body']): string | undefined {
+/** bundledImageOf returns the address of an image that comes with the page. */
+function bundledImageOf(message: Message['body']): string | undefined {
   const ref = message.content?.image?.media?.ref;
-  return isArt(ref) ? ref : undefined;
+  return isBundledImage(ref) ? ref : undefined;
 }
 
 /** Content shows what a message says, by its type. */
-function Content({ message, picture }: { message: Message['body']; picture?: string }) {
+function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: string }) {
   const text = message.content?.text;
-  if (picture)
+  if (imageUrl)
     return (
       <>
-        <img src={picture} alt={t.photo} />
+        <img src={imageUrl} alt={t.photo} />
         <span class="words" dir="auto">
           {message.content?.image?.caption}
         </span>
       </>
     );
-  return text ? <Words said={text} /> : <span class="words soft">{gist(message)}</span>;
+  return text ? <MessageText said={text} /> : <span class="words soft">{previewText(message)}</span>;
 }
 
 /** Quote leads to the message that is answered. */
@@ -190,7 +190,7 @@ export function Quote({ conversation, message }: { conversation: number; message
       <span class="sr">{t.goToAnswered}: </span>
       {who && <b dir="auto">{who}</b>}
       <span class="cut" dir="auto">
-        {part ?? gist(body)}
+        {part ?? previewText(body)}
       </span>
     </a>
   );
@@ -200,8 +200,8 @@ export function Quote({ conversation, message }: { conversation: number; message
 const excerpt = (text: string, from: number, length: number) =>
   `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
 
-/** Unsent is a message that the server does not have yet, or does not want. */
-export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
+/** UnsentMessage is a message that the server does not have yet, or does not want. */
+export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const { content, reply } = sending.request;
   const { refused, held, parts } = sending;
   const frame = parts && frameOf(content!);
@@ -209,7 +209,7 @@ export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
   const files = () => import('../files/send.ts');
   const choose = (e: Event) =>
     openMenu(e, t.messageMenu, [
-      Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => again(sending.id) },
+      Boolean(refused) && { icon: 'send', name: t.tryAgain, act: () => resend(sending.id) },
       Boolean(refused) &&
         frame?.kind === 'media' && {
           icon: 'file',
@@ -228,11 +228,11 @@ export function Unsent({ sending }: { sending: Sending<'Messages.Send'> }) {
     <div class={`bubble ${frame?.kind ?? ''}`} style={frame?.style} tabIndex={-1} data-item {...opens(choose)}>
       {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
       {frame ? (
-        <Carried content={content!} conversation={sending.request.conversation_id!} sending={sending} />
+        <AttachmentFrame content={content!} conversation={sending.request.conversation_id!} sending={sending} />
       ) : content && isPoll({ content }) ? (
         <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} />
       ) : (
-        <Content message={{ content }} picture={pictureOf({ content })} />
+        <Content message={{ content }} imageUrl={bundledImageOf({ content })} />
       )}
       {refused && <span class="from refused">{refused}</span>}
       <span class="at">

@@ -6,44 +6,44 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { each } from '../store/per-conversation.ts';
-import { after, find, isMessage, lastSeq, type Message } from '../store/log.ts';
-import { post } from '../store/outbox.ts';
+import { perConversation } from '../store/per-conversation.ts';
+import { applyEvent, find, isMessage, lastSeq, type Message } from '../store/log.ts';
+import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { captionOf, takesCaption, withCaption } from '../files/content.ts';
-import { useOffered } from '../files/picker.ts';
+import { useFileDrop } from '../files/picker.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { t } from '../i18n/index.ts';
-import { addMenu } from './attach-menu.ts';
-import { begin, draftIn, keepDraft, longest } from './drafts.ts';
+import { attachMenu } from './attach-menu.ts';
+import { setDraft, draftIn, saveDraft, maxTextLength } from './drafts.ts';
 import { pickEmoji } from './pick-emoji.ts';
-import { gist } from './preview.ts';
-import { inMessages, replace, trimmed, typed, type Written } from './entities.ts';
+import { previewText } from './preview.ts';
+import { splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
 import { useMentions } from './mentions.tsx';
-import { laterMenu, sendLater } from './schedule.ts';
+import { scheduleMenu, sendLater } from './schedule.ts';
 import { stillEditable } from './limits.ts';
 import { isPoll } from './polls.ts';
 
-interface Begun extends Written {
+interface ComposerState extends RichText {
   answers?: Message;
   edits?: Message;
 }
 
 /** editing is a message that the person changes. Their draft waits behind it. */
-const editing = each<Begun | undefined>(undefined);
+const editing = perConversation<ComposerState | undefined>(undefined);
 
 /** distant is the message that they answer, if it is older than the newest part of the log. */
-const distant = each<Message | undefined>(undefined);
+const distant = perConversation<Message | undefined>(undefined);
 
-hear((event) => {
+onEvent((event) => {
   const there = distant(event.conversation ?? 0);
   if (there.value && event.type !== 'Connected')
-    there.value = find(after({ rows: [there.value], before: true, after: true }, event), there.value.seq);
+    there.value = find(applyEvent({ rows: [there.value], before: true, after: true }, event), there.value.seq);
 });
 
-function begunIn(conversation: number): Begun {
+function begunIn(conversation: number): ComposerState {
   const { text = '', entities, reply_seq = 0 } = draftIn(conversation);
   const to = find(log(conversation).value, reply_seq) ?? distant(conversation).value;
   return (
@@ -55,19 +55,19 @@ function begunIn(conversation: number): Begun {
   );
 }
 
-function fill(conversation: number, { text, marks = [] }: Written) {
+function fill(conversation: number, { text, marks = [] }: RichText) {
   const edit = editing(conversation);
   if (edit.value) edit.value = { ...edit.value, text, marks };
-  else begin(conversation, { text, entities: [...marks] });
+  else setDraft(conversation, { text, entities: [...marks] });
 }
 
 const focus = () => document.getElementById('write')?.focus();
 
-/** answer makes what is written next an answer to a message. */
-export function answer(conversation: number, message: Message) {
+/** replyTo makes what is written next an answer to a message. */
+export function replyTo(conversation: number, message: Message) {
   editing(conversation).value = undefined;
   distant(conversation).value = find(log(conversation).value, message.seq) ? undefined : message;
-  begin(conversation, { reply_seq: message.seq });
+  setDraft(conversation, { reply_seq: message.seq });
   focus();
 }
 
@@ -93,20 +93,20 @@ export function edit(conversation: number, message: Message) {
 /** typingPace is how often the others hear that the person is writing. */
 const typingPace = 3000;
 
-/** Asks makes it a field for questions to an assistant, which are only text. While there is `stop`, it stands in the place of Send. */
-interface Asks {
+/** AssistantMode makes it a field for questions to an assistant, which are only text. While there is `stop`, it stands in the place of Send. */
+interface AssistantMode {
   hint: string;
   held: boolean;
   stop: ComponentChildren;
 }
 
-export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
+export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: AssistantMode }) {
   const conversation = d.conversation_id!;
   const field = useRef<HTMLTextAreaElement>(null);
   const told = useRef(0);
   const caret = useRef<number>(undefined);
   const recording = useSignal(false);
-  const dragged = useOffered(d, !asks);
+  const dragged = useFileDrop(d, !asks);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
   useLayoutEffect(() => {
@@ -114,13 +114,13 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
     caret.current = undefined;
   }, [text, conversation]);
-  useLayoutEffect(() => () => keepDraft(conversation), [conversation]);
+  useLayoutEffect(() => () => saveDraft(conversation), [conversation]);
   useEffect(() => {
     if (comesByKey()) field.current!.focus({ preventScroll: true });
   }, []);
 
   /** put changes the text for the person, whose caret is then behind the change. */
-  const put = (next: Written & { caret: number }) => {
+  const put = (next: RichText & { caret: number }) => {
     caret.current = next.caret;
     fill(conversation, next);
   };
@@ -130,14 +130,14 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
   };
   const mentions = useMentions(d, written, put);
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
-    fill(conversation, typed(written, value, selectionStart));
+    fill(conversation, applyInput(written, value, selectionStart));
     if (!value || edits || Date.now() - told.current < typingPace) return;
     told.current = Date.now();
     call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // A signal may be lost.
   };
   const stop = () => {
     if (edits) editing(conversation).value = undefined;
-    else begin(conversation, { reply_seq: undefined });
+    else setDraft(conversation, { reply_seq: undefined });
   };
   const ready = (Boolean(text.trim()) && !asks?.held) || takesCaption(edits?.body.content); // A caption can be taken away.
   const submit = (at?: number) => {
@@ -183,7 +183,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
             </b>
             <br />
             <span class="soft" dir="auto">
-              {gist(about.body)}
+              {previewText(about.body)}
             </span>
           </span>
           <button type="button" class="icon" aria-label={t.cancel} onClick={stop}>
@@ -193,7 +193,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
       )}
       {mentions.list}
       {!asks && (
-        <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => addMenu(e, d)}>
+        <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => attachMenu(e, d)}>
           <Icon name="attach" />
         </button>
       )}
@@ -231,7 +231,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Asks }) {
             aria-label={edits ? t.save : t.send}
             disabled={!ready}
             onContextMenu={(e) => {
-              if (!edits) laterMenu(e, submit);
+              if (!edits) scheduleMenu(e, submit);
             }}
           >
             <Icon name={edits ? 'check' : 'send'} />
@@ -295,9 +295,9 @@ function grow(field: HTMLTextAreaElement) {
 }
 
 /** send sends what was written, now or at a time. An edit or a time that the server refuses puts it back in the field. */
-function send(conversation: number, written: Begun, at?: number) {
+function send(conversation: number, written: ComposerState, at?: number) {
   const { text, marks, answers, edits } = written;
-  const says = (w: Written): Content => ({
+  const says = (w: RichText): Content => ({
     text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) },
   });
   const old = edits?.body.content;
@@ -308,25 +308,25 @@ function send(conversation: number, written: Begun, at?: number) {
       editing(conversation).value ??= written;
     };
     if ((old?.text?.text ?? captionOf(old)) !== text)
-      post('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
+      enqueue('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
     editing(conversation).value = undefined;
     return;
   }
   if (at) {
     void sendLater(conversation, { content, reply, at }).catch(() => {
       const there = draftIn(conversation).text;
-      begin(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
-      keepDraft(conversation); // The refusal may come long after they have left the chat.
+      setDraft(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
+      saveDraft(conversation); // The refusal may come long after they have left the chat.
     });
   } else {
-    for (const [i, part] of inMessages({ text, marks }, longest).entries()) {
-      void post(
+    for (const [i, part] of splitIntoMessages({ text, marks }, maxTextLength).entries()) {
+      void enqueue(
         'Messages.Send',
         { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) },
         { since: lastSeq(log(conversation).value) ?? 0 },
       );
     }
   }
-  begin(conversation, { text: '', entities: [], reply_seq: undefined });
-  keepDraft(conversation);
+  setDraft(conversation, { text: '', entities: [], reply_seq: undefined });
+  saveDraft(conversation);
 }

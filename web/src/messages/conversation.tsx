@@ -1,39 +1,39 @@
 // An open chat: who it is, what is pinned, the messages, who is typing, and where one writes.
 
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { typingIn } from '../dialogs/typing.ts';
-import { usePlaced } from '../groups/on-map.ts';
-import { howMany, useThere } from '../groups/presence.ts';
-import { ChatFace } from '../ui/avatar.tsx';
+import { useOnMap } from '../groups/on-map.ts';
+import { memberCountLabel, useOnlineCount } from '../groups/presence.ts';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { whetherThere } from '../profiles/presence.ts';
+import { UserBadge } from '../ui/badge.tsx';
+import { presenceLabel } from '../profiles/presence.ts';
 import { toChat } from '../route.ts';
 import { searchIn } from '../search/state.ts';
-import { lasting, t } from '../i18n/index.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { formatDuration, t } from '../i18n/index.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 import { may } from './actions.tsx';
 import { useAutoDelete } from './autodelete.ts';
-import { chosenIn } from './selection.ts';
-import { Choosing } from './selection-bar.tsx';
+import { selectedIn } from './selection.ts';
+import { SelectionBar } from './selection-bar.tsx';
 import { Composer } from './composer.tsx';
 import { History } from './history.tsx';
-import { askScheduled, countScheduled, scheduledIn } from './schedule.ts';
-import { PinnedLine } from './pins.tsx';
+import { fetchScheduled, countScheduled, scheduledIn } from './schedule.ts';
+import { PinnedBar } from './pins.tsx';
 
 export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const title = titleOf(d);
   const conversation = d.conversation_id!;
-  const chosen = chosenIn(conversation);
+  const chosen = selectedIn(conversation);
   const seconds = useAutoDelete(conversation).value;
-  const placed = usePlaced(d);
-  useThere(d);
+  const placed = useOnMap(d);
+  useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
     <section class={chosen ? 'talk choosing' : 'talk'} aria-label={title}>
@@ -42,13 +42,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <Icon name="back" />
         </a>
         <a class="title grow" href={toChat(conversation, 'details')}>
-          <ChatFace dialog={d} size={38} />
+          <ChatAvatar dialog={d} size={38} />
           <span class="grow">
             <h1 class="who">
               <span class="cut" dir="auto">
                 {title}
               </span>
-              {d.peer && <Mark of={person(d.peer)} />}
+              {d.peer && <UserBadge of={person(d.peer)} />}
             </h1>
             <p class="small soft cut">{about(d)}</p>
           </span>
@@ -60,7 +60,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <Icon name="more" />
         </button>
       </header>
-      <PinnedLine conversation={conversation} />
+      <PinnedBar conversation={conversation} />
       {placed && (
         <p class="kept small" role="status">
           <Icon name="warn" small />
@@ -68,7 +68,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </p>
       )}
       {d.info?.type === 'GROUP' && !d.info.large && (
-        <Lazy load={() => import('../groups/blocked-notice.tsx')} what="Unwanted" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../groups/blocked-notice.tsx')} what="BlockedMemberNotice" props={{ dialog: d }} quiet />
       )}
       {d.info?.protected && (
         <p class="kept small soft">
@@ -79,21 +79,21 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {seconds ? (
         <p class="kept small soft" aria-live="polite">
           <Icon name="hourglass" small />
-          {t.deletesAfter(lasting(seconds))}
+          {t.deletesAfter(formatDuration(seconds))}
         </p>
       ) : null}
-      {isAsked(d) && mayLeave(d) && <Lazy load={translating} what="Translating" props={{ conversation }} quiet />}
+      {isRequested(d) && isTranslatable(d) && <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />}
       <History key={conversation} dialog={d} seq={seq} />
-      <Typing dialog={d} />
-      {d.side && <Lazy load={side} what="Side" props={{ dialog: d }} />}
+      <TypingIndicator dialog={d} />
+      {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}
       {chosen ? (
-        <Choosing dialog={d} messages={chosen} />
+        <SelectionBar dialog={d} messages={chosen} />
       ) : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
       ) : d.info?.custom_rights ? (
-        <Lazy load={() => import('../groups/restriction.tsx')} what="WhyNot" props={{ dialog: d }} quiet />
+        <Lazy load={() => import('../groups/restriction.tsx')} what="RestrictionNotice" props={{ dialog: d }} quiet />
       ) : (
         <p class="closed small soft">{t.onlyAdmins}</p>
       )}
@@ -105,13 +105,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
 const side = () => import('../people/request-bar.tsx');
 
 /** about says who is there: presence in a direct, how many in a group. */
-const about = (d: Dialog) => (d.peer ? whetherThere(person(d.peer).presence) : howMany(d));
+const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer).presence) : memberCountLabel(d));
 
-/** Waits leads to what the person has written to be sent later. */
-function Waits({ conversation }: { conversation: number }) {
+/** ScheduledButton leads to what the person has written to be sent later. */
+function ScheduledButton({ conversation }: { conversation: number }) {
   useEffect(() => {
-    if (open.value) void askScheduled(conversation).catch(() => {});
-  }, [conversation, open.value]);
+    if (connected.value) void fetchScheduled(conversation).catch(() => {});
+  }, [conversation, connected.value]);
   const n = countScheduled(conversation);
   if (!n) return null;
   const refused = scheduledIn(conversation).filter((item) => item.refused).length;
@@ -123,7 +123,7 @@ function Waits({ conversation }: { conversation: number }) {
   );
 }
 
-function Typing({ dialog: d }: { dialog: Dialog }) {
+function TypingIndicator({ dialog: d }: { dialog: Dialog }) {
   const names = typingIn(d.conversation_id!).map((id) => nameOf(person(id)).split(' ')[0]!);
   return (
     <p class="typing" role="status">
@@ -137,7 +137,7 @@ function Typing({ dialog: d }: { dialog: Dialog }) {
           {t.areTyping(names)}
         </>
       )}
-      <Waits conversation={d.conversation_id!} />
+      <ScheduledButton conversation={d.conversation_id!} />
     </p>
   );
 }

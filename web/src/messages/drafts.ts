@@ -2,38 +2,38 @@
 // holds only what the server has not acknowledged, so it never writes an old draft over a new one.
 
 import type { Draft } from '../api/types.gen.ts';
-import { each } from '../store/per-conversation.ts';
-import { pending, post } from '../store/outbox.ts';
-import { change, dialog } from '../store/state.ts';
+import { perConversation } from '../store/per-conversation.ts';
+import { pending, enqueue } from '../store/outbox.ts';
+import { updateDialog, dialog } from '../store/state.ts';
 
 /** Longer texts are refused by the server. They are sent as several messages, and until then they are only in the page. */
-export const longest = 4096;
+export const maxTextLength = 4096;
 
-const begun = each<Draft | undefined>(undefined);
+const begun = perConversation<Draft | undefined>(undefined);
 const told = (conversation: number): Draft =>
   pending('Dialogs.SetDraft', conversation).at(-1)?.request ?? dialog(conversation)?.settings?.draft ?? {};
 
 export const draftIn = (conversation: number) => begun(conversation).value ?? told(conversation);
 
-export function begin(conversation: number, what: Draft) {
+export function setDraft(conversation: number, what: Draft) {
   begun(conversation).value = { ...draftIn(conversation), ...what };
 }
 
-/** keepDraft tells the server what the person has changed. What it refuses stays in the page. */
-export function keepDraft(conversation: number) {
+/** saveDraft tells the server what the person has changed. What it refuses stays in the page. */
+export function saveDraft(conversation: number) {
   const here = begun(conversation);
   const draft = here.value;
   if (!draft || !dialog(conversation)) return;
   const { text = '', entities, reply_seq } = draft;
-  if (text.length > longest) return;
+  if (text.length > maxTextLength) return;
   const old = told(conversation);
-  const show = () => change(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
+  const show = () => updateDialog(conversation, (d) => ({ ...d, settings: { ...d.settings, draft } }));
   const done = () => {
     if (here.value === draft) here.value = undefined;
   };
   if ((old.text ?? '') === text && old.reply_seq === reply_seq) return done();
   show();
-  post('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(
+  enqueue('Dialogs.SetDraft', { conversation_id: conversation, text, entities, reply_seq }).then(
     () => {
       show();
       done();
@@ -45,6 +45,6 @@ export function keepDraft(conversation: number) {
 // A page that is hidden may be ended without another event.
 for (const event of ['visibilitychange', 'pagehide']) {
   addEventListener(event, () => {
-    for (const [conversation] of begun.all()) keepDraft(conversation);
+    for (const [conversation] of begun.all()) saveDraft(conversation);
   });
 }

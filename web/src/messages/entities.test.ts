@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { asked, inMessages, mention, trimmed, typed, type Written } from './entities.ts';
+import { mentionQuery, splitIntoMessages, insertMention, trimmed, applyInput, type RichText } from './entities.ts';
 
 const maya = { type: 'mention', offset: 3, length: 5, value: 'ann' };
-const written: Written = { text: 'Hi @Maya, come', marks: [maya] };
+const written: RichText = { text: 'Hi @Maya, come', marks: [maya] };
 
 /** marked shows marks by the text that they cover. */
-const marked = ({ text, marks = [] }: Written) => marks.map((m) => text.slice(m.offset, (m.offset ?? 0) + m.length!));
-const type = (text: string, caret: number) => typed(written, text, caret);
+const marked = ({ text, marks = [] }: RichText) => marks.map((m) => text.slice(m.offset, (m.offset ?? 0) + m.length!));
+const type = (text: string, caret: number) => applyInput(written, text, caret);
 
 describe('a mention', () => {
   it('moves with the text before it', () => expect(marked(type('Hello @Maya, come', 5))).toEqual(['@Maya']));
@@ -23,7 +23,7 @@ describe('a mention', () => {
   });
   it('stays when the same letter is written before it', () => {
     const twice = { text: 'aa@aa', marks: [{ type: 'mention', offset: 2, length: 3, value: 'ann' }] };
-    expect(typed(twice, 'aaa@aa', 1).marks![0]!.offset).toBe(3);
+    expect(applyInput(twice, 'aaa@aa', 1).marks![0]!.offset).toBe(3);
   });
   it('is where it belongs when blanks around the text are cut off', () => {
     const { text, marks } = trimmed({ text: '  @Maya \n', marks: [{ ...maya, offset: 2 }] });
@@ -34,27 +34,27 @@ describe('a mention', () => {
 describe('a bold part', () => {
   const bold = { text: 'a very big boat', marks: [{ type: 'bold', offset: 2, length: 8 }] };
   it('grows when somebody writes in it', () =>
-    expect(marked(typed(bold, 'a very, very big boat', 12))).toEqual(['very, very big']));
+    expect(marked(applyInput(bold, 'a very, very big boat', 12))).toEqual(['very, very big']));
   it('shrinks when a part of it goes', () => {
-    expect(marked(typed(bold, 'a big boat', 2))).toEqual(['big']);
-    expect(marked(typed(bold, 'a very boat', 6))).toEqual(['very']);
+    expect(marked(applyInput(bold, 'a big boat', 2))).toEqual(['big']);
+    expect(marked(applyInput(bold, 'a very boat', 6))).toEqual(['very']);
   });
-  it('goes with its text', () => expect(marked(typed(bold, 'a boat', 2))).toEqual([]));
+  it('goes with its text', () => expect(marked(applyInput(bold, 'a boat', 2))).toEqual([]));
 });
 
 describe('a name that is begun', () => {
   it('is what stands between an @ and the caret', () => {
-    expect(asked('Hi @ma', 6)).toEqual({ from: 3, name: 'ma' });
-    expect(asked('你好@', 3)).toEqual({ from: 2, name: '' });
-    expect(asked('@', 1)).toEqual({ from: 0, name: '' });
-    expect(asked('(@Лев all', 5)).toEqual({ from: 1, name: 'Лев' });
+    expect(mentionQuery('Hi @ma', 6)).toEqual({ from: 3, name: 'ma' });
+    expect(mentionQuery('你好@', 3)).toEqual({ from: 2, name: '' });
+    expect(mentionQuery('@', 1)).toEqual({ from: 0, name: '' });
+    expect(mentionQuery('(@Лев all', 5)).toEqual({ from: 1, name: 'Лев' });
   });
   it('is not part of an address, and ends with a blank', () => {
-    expect(asked('ann@kith', 8)).toBeUndefined();
-    expect(asked('@ann and', 8)).toBeUndefined();
+    expect(mentionQuery('ann@kith', 8)).toBeUndefined();
+    expect(mentionQuery('@ann and', 8)).toBeUndefined();
   });
   it('becomes a mention, among those that are there', () => {
-    const next = mention({ text: '@le and @Maya', marks: [{ ...maya, offset: 8 }] }, 0, 3, 'Лев', 'cat');
+    const next = insertMention({ text: '@le and @Maya', marks: [{ ...maya, offset: 8 }] }, 0, 3, 'Лев', 'cat');
     expect(next.text).toBe('@Лев and @Maya');
     expect(next.caret).toBe(5);
     expect(marked(next)).toEqual(['@Лев', '@Maya']);
@@ -63,11 +63,11 @@ describe('a name that is begun', () => {
 
 describe('a text that is too long for one message', () => {
   it('is cut between words, and marks stay with them', () => {
-    const parts = inMessages(written, 9);
+    const parts = splitIntoMessages(written, 9);
     expect(parts.map((p) => p.text)).toEqual(['Hi @Maya,', 'come']);
     expect(parts.map(marked)).toEqual([['@Maya'], []]);
   });
   it('is cut anywhere if it has no blank, but not within a character', () => {
-    expect(inMessages({ text: 'a🌅🌅🌅' }, 4).map((p) => p.text)).toEqual(['a🌅', '🌅🌅']);
+    expect(splitIntoMessages({ text: 'a🌅🌅🌅' }, 4).map((p) => p.text)).toEqual(['a🌅', '🌅🌅']);
   });
 });

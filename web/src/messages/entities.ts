@@ -3,13 +3,13 @@
 
 import type { TextEntity } from '../api/types.gen.ts';
 
-export interface Written {
+export interface RichText {
   text: string;
   marks?: readonly TextEntity[];
 }
 
 /** replace puts words in the place of a part of a text. A mention goes when its name changes; other marks grow and shrink. */
-export function replace({ text, marks = [] }: Written, from: number, to: number, words: string): Written {
+export function replace({ text, marks = [] }: RichText, from: number, to: number, words: string): RichText {
   const by = words.length - (to - from);
   const moved = marks.flatMap((mark) => {
     const start = mark.offset ?? 0;
@@ -24,8 +24,8 @@ export function replace({ text, marks = [] }: Written, from: number, to: number,
   return { text: text.slice(0, from) + words + text.slice(to), marks: moved };
 }
 
-/** typed is what is written after the field has changed to a text, with the caret where it is now. */
-export function typed(written: Written, text: string, caret: number): Written {
+/** applyInput is what is written after the field has changed to a text, with the caret where it is now. */
+export function applyInput(written: RichText, text: string, caret: number): RichText {
   const old = written.text;
   let behind = 0; // What is behind the caret was there before.
   while (behind < text.length - caret && behind < old.length && old.at(-1 - behind) === text.at(-1 - behind)) behind++;
@@ -35,36 +35,36 @@ export function typed(written: Written, text: string, caret: number): Written {
 }
 
 /** trimmed is what is sent: without blanks around it. */
-export function trimmed(written: Written): Written {
+export function trimmed(written: RichText): RichText {
   const { text } = written;
   const end = replace(written, text.trimEnd().length, text.length, '');
   return replace(end, 0, end.text.length - end.text.trimStart().length, '');
 }
 
-/** inMessages cuts what is too long for one message: at the end of a line or a word, if there is one. */
-export function inMessages(written: Written, longest: number): Written[] {
+/** splitIntoMessages cuts what is too long for one message: at the end of a line or a word, if there is one. */
+export function splitIntoMessages(written: RichText, longest: number): RichText[] {
   const { text } = written;
   if (text.length <= longest) return [written];
   const blank = Math.max(text.lastIndexOf('\n', longest), text.lastIndexOf(' ', longest));
   const pair = text.codePointAt(longest - 1)! > 0xffff; // A character of two units stays whole.
   const at = blank > longest / 2 ? blank : longest - Number(pair);
-  return [trimmed(replace(written, at, text.length, '')), ...inMessages(trimmed(replace(written, 0, at, '')), longest)];
+  return [trimmed(replace(written, at, text.length, '')), ...splitIntoMessages(trimmed(replace(written, 0, at, '')), longest)];
 }
 
-/** asked returns the name that the person has begun after an @, and where that is. Chinese has no blank before it. */
-export function asked(text: string, caret: number): { from: number; name: string } | undefined {
+/** mentionQuery returns the name that the person has begun after an @, and where that is. Chinese has no blank before it. */
+export function mentionQuery(text: string, caret: number): { from: number; name: string } | undefined {
   const begun = /(?:^|[\s([{"'«“，。！？：；、（\p{sc=Han}])@([^\s@]{0,32})$/u.exec(text.slice(0, caret));
   return begun ? { from: caret - begun[1]!.length - 1, name: begun[1]! } : undefined;
 }
 
-/** mention puts a person's name in the place of what was begun, and says where the caret belongs. */
-export function mention(
-  written: Written,
+/** insertMention puts a person's name in the place of what was begun, and says where the caret belongs. */
+export function insertMention(
+  written: RichText,
   from: number,
   to: number,
   name: string,
   user: string,
-): Written & { caret: number } {
+): RichText & { caret: number } {
   const next = replace(written, from, to, written.text[to] === ' ' ? `@${name}` : `@${name} `);
   const mark = { type: 'mention', offset: from, length: name.length + 1, value: user };
   return {

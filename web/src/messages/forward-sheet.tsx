@@ -1,31 +1,31 @@
 // Where copies of messages are to go: one chat, or several.
 
 import { useSignal } from '@preact/signals';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { oneStop, toList } from '../ui/keyboard.ts';
-import { ChatFace } from '../ui/avatar.tsx';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { go, toChat } from '../route.ts';
+import { navigate, toChat } from '../route.ts';
 import { t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { may } from './actions.tsx';
-import { stopChoosing } from './selection.ts';
+import { clearSelection } from './selection.ts';
 
 export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
   const forward = (ids: readonly number[]) => {
-    stopChoosing();
+    clearSelection();
     for (const id of ids)
-      void post('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
-    if (ids.length === 1 && ids[0] !== conversation) go(toChat(ids[0]!));
+      void enqueue('Messages.Forward', { conversation_id: conversation, seqs, to_conversation_id: id });
+    if (ids.length === 1 && ids[0] !== conversation) navigate(toChat(ids[0]!));
   };
-  return <ToChats title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
+  return <ChatPicker title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
 }
 
-/** ToChats chooses among the chats in which the person can write. */
-export function ToChats({
+/** ChatPicker chooses among the chats in which the person can write. */
+export function ChatPicker({
   title,
   action,
   done,
@@ -42,7 +42,7 @@ export function ToChats({
     to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
   };
   const keys = (e: KeyboardEvent) => {
-    toList(e);
+    focusList(e);
     if (e.key !== 'Enter' || e.isComposing || !words.length) return; // Enter chooses the first one that was found; then it forwards.
     e.preventDefault();
     if (shown[0]) toggle(shown[0].conversation_id!);
@@ -70,11 +70,11 @@ export function ToChats({
             onKeyDown={keys}
           />
         </label>
-        <ul class="rows people scroll" {...oneStop}>
+        <ul class="rows people scroll" {...rovingTabIndex}>
           {shown.map((d) => (
             <li key={d.conversation_id}>
               <label>
-                <ChatFace dialog={d} size={36} />
+                <ChatAvatar dialog={d} size={36} />
                 <b class="grow cut" dir="auto">
                   {titleOf(d)}
                 </b>

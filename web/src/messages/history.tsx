@@ -2,31 +2,31 @@
 // the part moves, and what they look at stays where it is.
 
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { open } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { Content } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { messagesOf, type Log } from '../store/log.ts';
-import type { Sending } from '../store/outbox.ts';
-import { saidIn } from '../store/pending-messages.ts';
+import type { OutboxItem } from '../store/outbox.ts';
+import { pendingMessages } from '../store/pending-messages.ts';
 import { me } from '../store/state.ts';
-import { catchingUp, visit } from '../store/sync.ts';
+import { catchingUp, trackConversation } from '../store/sync.ts';
 import { Answers } from '../assistant/entry.tsx';
 import { refOf } from '../files/content.ts';
-import { aside } from '../ui/keyboard.ts';
+import { moveFocusSideways } from '../ui/keyboard.ts';
 import { Icon } from '../ui/icons.tsx';
-import { covered } from '../ui/sheet.tsx';
+import { modalCount } from '../ui/sheet.tsx';
 import { route } from '../route.ts';
-import { number, t } from '../i18n/index.ts';
-import { askReactions } from './reactions.tsx';
-import { Turns } from './message-groups.tsx';
-import { View } from './view.ts';
+import { formatNumber, t } from '../i18n/index.ts';
+import { fetchReactions } from './reactions.tsx';
+import { MessageGroups } from './message-groups.tsx';
+import { HistoryView } from './view.ts';
 
 export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const conversation = d.conversation_id!;
   const box = useRef<HTMLDivElement>(null);
-  const view = useMemo(() => new View(conversation), [conversation]);
-  useEffect(() => visit(conversation, view.elsewhere), [view, d.info?.large]);
+  const view = useMemo(() => new HistoryView(conversation), [conversation]);
+  useEffect(() => trackConversation(conversation, view.elsewhere), [view, d.info?.large]);
   useLayoutEffect(() => view.begin(box.current!, Boolean(seq)), [view]);
   useLayoutEffect(() => {
     if (seq) view.jump(seq);
@@ -34,16 +34,16 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useEffect(() => view.readElsewhere(Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
-  const written = saidIn(conversation).at(-1)?.at ?? 0;
+  const written = pendingMessages(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
-  const online = open.value;
-  void [catchingUp.value, covered.value]; // The view settles when these begin and end.
+  const online = connected.value;
+  void [catchingUp.value, modalCount.value]; // The view settles when these begin and end.
   useEffect(() => {
     if (online)
-      paced(
+      throttled(
         () =>
-          askReactions(
+          fetchReactions(
             conversation,
             rows.map((m) => m.seq),
           ),
@@ -63,33 +63,33 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         onKeyDown={walk}
       >
         <ol class="log">
-          <Turns dialog={d} rows={rows} unsent={unsent} fresh={view.fresh} />
+          <MessageGroups dialog={d} rows={rows} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons */}
       <div class="leaps" onClick={() => box.current!.focus({ preventScroll: true })}>
-        {past && <Leap to="up" unread={unread} go={() => view.up()} />}
-        {view.far.value && <Leap to="down" unread={past ? 0 : unread} go={() => view.down()} />}
+        {past && <JumpButton to="up" unread={unread} go={() => view.up()} />}
+        {view.far.value && <JumpButton to="down" unread={past ? 0 : unread} go={() => view.down()} />}
       </div>
     </div>
   );
 }
 
-/** Leap is a button that leads up to unread messages, or down to the newest. */
-function Leap({ to, unread, go }: { to: 'up' | 'down'; unread: number; go: () => void }) {
+/** JumpButton is a button that leads up to unread messages, or down to the newest. */
+function JumpButton({ to, unread, go }: { to: 'up' | 'down'; unread: number; go: () => void }) {
   return (
     <button class="icon" data-to={to} aria-label={unread ? t.newMessages(unread) : t.toNewest} onClick={go}>
       <Icon name="down" />
-      {unread > 0 && <span class="badge">{number(unread)}</span>}
+      {unread > 0 && <span class="badge">{formatNumber(unread)}</span>}
     </button>
   );
 }
 
 /** walk goes from message to message by the arrow keys. */
 function walk(event: KeyboardEvent) {
-  if (aside(event) || event.altKey || (event.key !== 'ArrowUp' && event.key !== 'ArrowDown')) return;
+  if (moveFocusSideways(event) || event.altKey || (event.key !== 'ArrowUp' && event.key !== 'ArrowDown')) return;
   const items = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('[data-item]')];
   const now = items.indexOf(document.activeElement!.closest<HTMLElement>('[data-item]')!);
   const { bottom } = (event.currentTarget as HTMLElement).getBoundingClientRect();
@@ -103,11 +103,11 @@ function walk(event: KeyboardEvent) {
 }
 
 /** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
-function onTheWay(conversation: number, log: Log): Sending<'Messages.Send'>[] {
+function onTheWay(conversation: number, log: Log): OutboxItem<'Messages.Send'>[] {
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
-  const said = (s: Sending<'Messages.Send'>) =>
+  const said = (s: OutboxItem<'Messages.Send'>) =>
     messagesOf(log).some(
       (m) => m.by === me.value && m.seq > (s.since ?? Infinity) && what(m.body.content) === what(s.request.content),
     );
-  return saidIn(conversation).filter((s) => s.refused || !said(s));
+  return pendingMessages(conversation).filter((s) => s.refused || !said(s));
 }

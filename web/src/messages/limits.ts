@@ -6,7 +6,7 @@ import { moderates, type Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { serverNow, setTime } from '../store/time.ts';
 
 /** read is when the server has said them, by this device's clock. */
@@ -25,7 +25,7 @@ function learn(said: Limits) {
 void load<Limits>('limits').then((kept) => {
   if (!limits.now) learn(kept.get('limits') ?? limits);
 });
-hear(({ type }) => {
+onEvent(({ type }) => {
   if (type !== 'Connected') return;
   call('Messages.Limits', {}).then(
     (said) => {

@@ -4,16 +4,16 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { each } from '../store/per-conversation.ts';
-import { dialog, everybody, me, nameOf, person, type Person } from '../store/state.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { perConversation } from '../store/per-conversation.ts';
+import { dialog, knownPeople, me, nameOf, person, type Person } from '../store/state.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { t } from '../i18n/index.ts';
-import { plain } from '../i18n/search.ts';
-import { asked, mention, type Written } from './entities.ts';
+import { foldText } from '../i18n/search.ts';
+import { mentionQuery, insertMention, type RichText } from './entities.ts';
 
 /** The server does not search members. Of a larger group the first ones are offered, and those that `seek` finds. */
 const most = 500;
-const members = each<readonly string[]>([]);
+const members = perConversation<readonly string[]>([]);
 
 async function ask(conversation: number) {
   const found: string[] = [];
@@ -33,7 +33,7 @@ const foundAs = new Map<string, string>();
 async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
   const met = matching(
-    everybody().filter((p) => !listed.has(p.user_id)),
+    knownPeople().filter((p) => !listed.has(p.user_id)),
     name,
   ).map((p) => p.user_id);
   const named = await call('Profiles.Find', { username: name }).then(
@@ -79,9 +79,9 @@ const shown = 6;
 
 /** matching are the people of whom a name, or the username, begins with what was written. */
 export function matching(people: readonly Person[], begun: string): Person[] {
-  const word = plain(begun);
+  const word = foldText(begun);
   const names = (p: Person) => [p.username ?? foundAs.get(p.user_id) ?? '', ...nameOf(p).split(' ')];
-  return people.filter((p) => names(p).some((name) => plain(name).startsWith(word))).slice(0, shown);
+  return people.filter((p) => names(p).some((name) => foldText(name).startsWith(word))).slice(0, shown);
 }
 
 /** calledBy is a person's first name, or all of it where others have the same. */
@@ -90,20 +90,20 @@ function calledBy(p: Person, all: readonly Person[]): string {
   return all.some((other) => other.user_id !== p.user_id && first(other) === first(p)) ? nameOf(p) : first(p);
 }
 
-export function useMentions(d: Dialog, written: Written, take: (next: Written & { caret: number }) => void) {
+export function useMentions(d: Dialog, written: RichText, take: (next: RichText & { caret: number }) => void) {
   const conversation = d.conversation_id!;
   const caret = useSignal(0);
   const at = useSignal(0);
   const closed = useSignal(false);
   const begun =
     (d.info?.type === 'GROUP' || d.info?.type === 'TRIBE') && !closed.value
-      ? asked(written.text, caret.value)
+      ? mentionQuery(written.text, caret.value)
       : undefined;
   const all = useMembers(conversation, begun?.name);
   const found = begun ? matching(all, begun.name) : [];
   const now = Math.min(at.value, found.length - 1);
   const choose = (p: Person) => {
-    const next = mention(written, begun!.from, caret.value, calledBy(p, all), p.user_id);
+    const next = insertMention(written, begun!.from, caret.value, calledBy(p, all), p.user_id);
     caret.value = next.caret;
     take(next);
   };
@@ -124,7 +124,7 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
   const moved = ({ value, selectionStart }: HTMLTextAreaElement) => {
     if (caret.value !== selectionStart) at.value = 0;
     caret.value = selectionStart;
-    if (!asked(value, selectionStart)) closed.value = false;
+    if (!mentionQuery(value, selectionStart)) closed.value = false;
   };
   const list = found.length > 0 && (
     // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
@@ -142,7 +142,7 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
             choose(p);
           }}
         >
-          <PersonFace id={p.user_id} size={28} />
+          <PersonAvatar id={p.user_id} size={28} />
           <b class="cut" dir="auto">
             {nameOf(p)}
           </b>

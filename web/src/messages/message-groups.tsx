@@ -4,21 +4,21 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
-import type { Sending } from '../store/outbox.ts';
+import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { openMissed } from '../catchup/entry.ts';
 import { readThrough, wasRead } from '../dialogs/list.tsx';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { date, sameDay, t } from '../i18n/index.ts';
-import { Bubble, Unsent } from './bubble.tsx';
+import { formatDate, sameDay, t } from '../i18n/index.ts';
+import { Bubble, UnsentMessage } from './bubble.tsx';
 
 const pause = 5 * 60_000;
 /** So many new messages are more than a screen, and worth summing up. */
 const many = 12;
 
-/** Fresh is what was new when the chat was opened. It is marked until the chat is left. */
-export interface Fresh {
+/** UnreadRange is what was new when the chat was opened. It is marked until the chat is left. */
+export interface UnreadRange {
   after: number;
   count: number;
 }
@@ -26,11 +26,11 @@ export interface Fresh {
 interface Props {
   dialog: Dialog;
   rows: Message[];
-  unsent: Sending<'Messages.Send'>[];
-  fresh?: Fresh;
+  unsent: OutboxItem<'Messages.Send'>[];
+  fresh?: UnreadRange;
 }
 
-export function Turns({ dialog, rows, unsent, fresh }: Props) {
+export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
   // Each event changes the dialog. A message is only drawn again if something changes that it shows.
   const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
   const through = readThrough(dialog);
@@ -45,7 +45,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
     if (!before || !sameDay(before.at, first.at)) {
       out.push(
         <li class="day" key={`day ${first.seq}`}>
-          <time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{date(first.at)}</time>
+          <time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{formatDate(first.at)}</time>
         </li>,
       );
     }
@@ -78,7 +78,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
         class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'}
         key={keyOf(turn)}
       >
-        {!mine && signed(first) && <Who id={first.by ?? ''} />}
+        {!mine && signed(first) && <AuthorAvatar id={first.by ?? ''} />}
         <div class="says">
           {turn.map((m, n) => (
             <Bubble
@@ -90,7 +90,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
             />
           ))}
           {last.map((s) => (
-            <Unsent key={s.id} sending={s} />
+            <UnsentMessage key={s.id} sending={s} />
           ))}
         </div>
       </li>,
@@ -102,7 +102,7 @@ export function Turns({ dialog, rows, unsent, fresh }: Props) {
       <li class="turn mine" key="unsent">
         <div class="says">
           {unsent.map((s) => (
-            <Unsent key={s.id} sending={s} />
+            <UnsentMessage key={s.id} sending={s} />
           ))}
         </div>
       </li>,
@@ -124,11 +124,11 @@ function useKeys() {
   };
 }
 
-function Who({ id }: { id: string }) {
+function AuthorAvatar({ id }: { id: string }) {
   if (!id)
     return (
       <span class="whose">
-        <PersonFace id="" size={34} />
+        <PersonAvatar id="" size={34} />
       </span>
     );
   return (
@@ -138,7 +138,7 @@ function Who({ id }: { id: string }) {
       aria-label={t.profileOf(nameOf(person(id)))}
       onClick={() => void openPerson(id)}
     >
-      <PersonFace id={id} size={34} />
+      <PersonAvatar id={id} size={34} />
     </button>
   );
 }

@@ -5,38 +5,38 @@ import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '../api/types.gen.ts';
 import { openPerson } from '../profiles/open.tsx';
 import { me } from '../store/state.ts';
-import { hostOf, names, partsOf, type Part } from './spans.ts';
+import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
-/** Tagged is where a hashtag leads. Without it hashtags are plain text. */
-type Tagged = (tag: string) => string;
+/** HashtagLink is where a hashtag leads. Without it hashtags are plain text. */
+type HashtagLink = (tag: string) => string;
 
-export function Words({ said, tagged }: { said: Said; tagged?: Tagged }) {
+export function MessageText({ said, tagged }: { said: Said; tagged?: HashtagLink }) {
   const text = said.text ?? '';
   return (
-    <span class={isEmoji(text) ? 'words big' : 'words'}>{drawn(text, 0, text.length, partsOf(said), tagged)}</span>
+    <span class={isEmoji(text) ? 'words big' : 'words'}>{renderSpans(text, 0, text.length, spansOf(said), tagged)}</span>
   );
 }
 
-/** drawn is a piece of a text, with the parts that are in it. */
-export function drawn(
+/** renderSpans is a piece of a text, with the parts that are in it. */
+export function renderSpans(
   text: string,
   from: number,
   to: number,
-  parts: readonly Part[],
-  tagged?: Tagged,
+  parts: readonly Span[],
+  tagged?: HashtagLink,
 ): ComponentChildren {
   const out: ComponentChildren[] = [];
   for (const part of parts) {
     out.push(
       text.slice(from, part.from),
-      mark(part, text.slice(part.from, part.to), drawn(text, part.from, part.to, part.parts, tagged), tagged),
+      mark(part, text.slice(part.from, part.to), renderSpans(text, part.from, part.to, part.parts, tagged), tagged),
     );
     from = part.to;
   }
   return [...out, text.slice(from, to)];
 }
 
-function mark({ type, value }: Part, text: string, inner: ComponentChildren, tagged?: Tagged): ComponentChildren {
+function mark({ type, value }: Span, text: string, inner: ComponentChildren, tagged?: HashtagLink): ComponentChildren {
   switch (type) {
     case 'hashtag':
       return tagged && isHashtag(text) ? (
@@ -86,7 +86,7 @@ function link(url: string, text: string, inner: ComponentChildren): ComponentChi
       <a href={url} dir="auto" tabIndex={-1} target="_blank" rel="noopener noreferrer">
         {inner}
       </a>
-      {!names(text, host) && (
+      {!matchesHost(text, host) && (
         <>
           {' '}
           <span class="soft" dir="ltr">

@@ -3,11 +3,11 @@
 import { useSignal } from '@preact/signals';
 import type { CreatePollRequest } from '../api/types.gen.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { Choice, Switch } from '../ui/rows.tsx';
+import { enqueue } from '../store/outbox.ts';
+import { Select, Switch } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { t, within } from '../i18n/all.ts';
+import { t, formatRelative } from '../i18n/all.ts';
 
 /** What the server takes. */
 const longest = { question: 300, option: 100, explanation: 200 };
@@ -16,7 +16,7 @@ const mostOptions = 12;
 const hour = 3600;
 const ends = [0, hour, 24 * hour, 3 * 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
 
-export interface Asked {
+export interface PollDraft {
   question: string;
   options: string[];
   anonymous: boolean;
@@ -28,7 +28,7 @@ export interface Asked {
 }
 
 /** request is what the server gets of a form, or nothing while something is missing. */
-export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | undefined {
+export function request(a: PollDraft): Omit<CreatePollRequest, 'conversation_id'> | undefined {
   const options = a.options.map((o) => o.trim()).filter(Boolean);
   const right = a.options.slice(0, a.right).filter((o) => o.trim()).length; // Empty lines have no number.
   if (!a.question.trim() || options.length < 2 || (a.quiz && !a.options[a.right - 1]?.trim())) return undefined;
@@ -42,7 +42,7 @@ export function request(a: Asked): Omit<CreatePollRequest, 'conversation_id'> | 
   };
 }
 
-export const unasked: Asked = {
+export const emptyPoll: PollDraft = {
   question: '',
   options: ['', ''],
   anonymous: false,
@@ -55,13 +55,13 @@ export const unasked: Asked = {
 
 export function NewPoll({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const asked = useSignal(unasked);
+  const asked = useSignal(emptyPoll);
   const ready = request(asked.value);
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
     closeSheet();
-    void post('Polls.Create', { conversation_id, ...ready });
+    void enqueue('Polls.Create', { conversation_id, ...ready });
   };
   return (
     <Sheet title={t.newPoll}>
@@ -88,11 +88,11 @@ export function PollFields({
   direct,
   change,
 }: {
-  asked: Asked;
+  asked: PollDraft;
   direct?: boolean;
-  change: (next: Asked) => void;
+  change: (next: PollDraft) => void;
 }) {
-  const set = (what: Partial<Asked>) => change({ ...asked, ...what });
+  const set = (what: Partial<PollDraft>) => change({ ...asked, ...what });
   const { question, quiz, multiple, anonymous, explanation, seconds } = asked;
   return (
     <>
@@ -124,10 +124,10 @@ export function PollFields({
         {!direct && <Switch name={t.anonymousVotes} on={anonymous} set={(on) => set({ anonymous: on })} />}
         {!quiz && <Switch name={t.severalAnswers} on={multiple} set={(on) => set({ multiple: on })} />}
         <Switch name={t.isQuiz} on={quiz} set={(on) => set({ quiz: on, right: 0 })} />
-        <Choice
+        <Select
           name={t.closes}
           now={seconds}
-          among={ends.map((s) => [s, s ? within(s) : t.never])}
+          among={ends.map((s) => [s, s ? formatRelative(s) : t.never])}
           set={(to) => set({ seconds: to })}
         />
       </ul>
@@ -136,7 +136,7 @@ export function PollFields({
 }
 
 /** Options has a free line at the end as long as there may be more. */
-function Options({ asked, set }: { asked: Asked; set: (what: Partial<Asked>) => void }) {
+function Options({ asked, set }: { asked: PollDraft; set: (what: Partial<PollDraft>) => void }) {
   const write = (i: number, text: string) => {
     const options = asked.options.map((o, n) => (n === i ? text : o));
     if (options.at(-1) && options.length < mostOptions) options.push('');

@@ -4,9 +4,9 @@ import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { openSheet } from '../ui/sheet.tsx';
 
-export type Deed = 'votes' | 'reactions' | 'reads';
+export type ParticipantKind = 'votes' | 'reactions' | 'reads';
 
-export async function openWho(deed: Deed, dialog: Dialog, message: Message) {
-  const { who } = await import('./participants.tsx');
-  openSheet(who(deed, dialog, message));
+export async function openParticipants(kind: ParticipantKind, dialog: Dialog, message: Message) {
+  const { participantsSheet } = await import('./participants.tsx');
+  openSheet(participantsSheet(kind, dialog, message));
 }

@@ -7,13 +7,13 @@ import { t } from '../i18n/index.ts';
 import './origin.css';
 
 /** Search and quotes say only whether it is so. */
-interface Labelled {
+interface OriginInfo {
   forwarded?: Forwarded | boolean;
   generated?: Generated | boolean;
 }
 
 /** Origin stands above the words. With `inline` it begins their line, and has room for no name. */
-export function Origin({ of: { forwarded, generated }, inline }: { of: Labelled; inline?: boolean }) {
+export function Origin({ of: { forwarded, generated }, inline }: { of: OriginInfo; inline?: boolean }) {
   const by = !inline && typeof forwarded === 'object' && forwarded.by;
   const made = typeof generated === 'object' ? !generated.notice : generated;
   if (!forwarded && !made) return null;

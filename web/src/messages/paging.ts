@@ -4,16 +4,16 @@
 import type { Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { Event } from '../api/types.gen.ts';
-import { after, firstSeq, fromPage, lastSeq, messagesOf, newer, older, type Log, type Page } from '../store/log.ts';
-import { hear, page } from '../store/sync.ts';
-import { askPolls } from './polls.ts';
-import { askReactions } from './reactions.tsx';
+import { applyEvent, firstSeq, fromPage, lastSeq, messagesOf, appendPage, prependPage, type Log, type Page } from '../store/log.ts';
+import { onEvent, pageSize } from '../store/sync.ts';
+import { fetchPolls } from './polls.ts';
+import { fetchReactions } from './reactions.tsx';
 
-type Where = { before: number } | { after: number } | { around: number } | { at: number };
+type PageCursor = { before: number } | { after: number } | { around: number } | { at: number };
 
-/** hearChanges tells of the events that may change or delete the messages of a conversation, until the returned function is called. */
-export const hearChanges = (conversation: number, what: (event: Event) => void) =>
-  hear((e) => {
+/** onMessageChanges tells of the events that may change or delete the messages of a conversation, until the returned function is called. */
+export const onMessageChanges = (conversation: number, what: (event: Event) => void) =>
+  onEvent((e) => {
     if (
       (e.type === 'MessagesHidden' ? e.body.conversation_id : e.conversation) === conversation &&
       e.type !== 'MessageSent'
@@ -22,27 +22,27 @@ export const hearChanges = (conversation: number, what: (event: Event) => void) 
   });
 
 /** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
-async function read(conversation: number, where: Where): Promise<Page> {
+async function read(conversation: number, where: PageCursor): Promise<Page> {
   const meanwhile: Event[] = [];
-  const stop = hearChanges(conversation, (event) => meanwhile.push(event));
+  const stop = onMessageChanges(conversation, (event) => meanwhile.push(event));
   try {
-    const answer = await call('Messages.History', { conversation_id: conversation, limit: page, ...where });
+    const answer = await call('Messages.History', { conversation_id: conversation, limit: pageSize, ...where });
     const messages = messagesOf(fromPage(answer));
     await Promise.all([
-      askReactions(
+      fetchReactions(
         conversation,
         messages.map((m) => m.seq),
       ),
-      askPolls(conversation, messages),
+      fetchPolls(conversation, messages),
     ]);
-    return { ...answer, events: [...meanwhile.reduce(after, fromPage(answer)).rows] };
+    return { ...answer, events: [...meanwhile.reduce(applyEvent, fromPage(answer)).rows] };
   } finally {
     stop();
   }
 }
 
-/** grow loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way, and throws if that is refused. */
-export async function grow(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
+/** loadMore loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way, and throws if that is refused. */
+export async function loadMore(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
   const end = () => (way === 'before' ? firstSeq(log.value) : lastSeq(log.value));
   const from = end();
   const key = `${conversation} ${way}`;
@@ -54,19 +54,19 @@ export async function grow(conversation: number, log: Signal<Log>, way: 'before'
       way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! },
     );
     if (end() !== from) return; // A newer page has taken the log's place: this one does not touch it.
-    log.value = way === 'before' ? older(log.value, next) : newer(log.value, next);
+    log.value = way === 'before' ? prependPage(log.value, next) : appendPage(log.value, next);
   } finally {
     loading.delete(key);
   }
 }
 const loading = new Set<string>();
 
-/** around returns the part of a log with a message in its middle, or with the first one from a time on. */
-export const around = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
+/** loadAround returns the part of a log with a message in its middle, or with the first one from a time on. */
+export const loadAround = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
   fromPage(await read(conversation, where));
 
-/** meet joins a part that was read elsewhere with the newest part, if they touch. */
-export function meet(part: Log, tail: Log): Log | undefined {
+/** mergeWithLatest joins a part that was read elsewhere with the newest part, if they touch. */
+export function mergeWithLatest(part: Log, tail: Log): Log | undefined {
   const from = firstSeq(tail);
   if (part.after && (from === undefined || (lastSeq(part) ?? 0) < from)) return undefined;
   return {

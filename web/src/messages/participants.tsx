@@ -6,31 +6,31 @@ import { call } from '../api/socket.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { nameOf, person } from '../store/state.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Sheet } from '../ui/sheet.tsx';
-import { list, t } from '../i18n/all.ts';
+import { formatList, t } from '../i18n/all.ts';
 import { optionsIn } from './polls.ts';
-import type { Deed } from './open-participants.ts';
+import type { ParticipantKind } from './open-participants.ts';
 
-/** One is a person, and what they did. */
-interface One {
+/** Participant is a person, and what they did. */
+interface Participant {
   user: string;
   what: string;
 }
 interface Page {
-  people: One[];
+  people: Participant[];
   cursor?: string;
 }
-type Ask = (where: { conversation_id: number; seq: number; cursor?: string }, message: Message) => Promise<Page>;
+type FetchPage = (where: { conversation_id: number; seq: number; cursor?: string }, message: Message) => Promise<Page>;
 
-const deeds: Record<Deed, Ask> = {
+const kinds: Record<ParticipantKind, FetchPage> = {
   async votes(where, message) {
     const options = optionsIn(message.body);
     const { voters = [], cursor } = await call('Polls.Voters', where);
     return {
       people: voters.map((v) => ({
         user: v.user_id!,
-        what: list((v.options ?? []).map((o) => options[o - 1] ?? `${o}`)),
+        what: formatList((v.options ?? []).map((o) => options[o - 1] ?? `${o}`)),
       })),
       cursor,
     };
@@ -46,14 +46,14 @@ const deeds: Record<Deed, Ask> = {
   },
 };
 
-/** who returns the sheet that shows it. */
-export const who = (deed: Deed, dialog: Dialog, message: Message) => () => {
-  const people = useSignal<One[] | undefined>(undefined);
+/** participantsSheet returns the sheet that shows it. */
+export const participantsSheet = (kind: ParticipantKind, dialog: Dialog, message: Message) => () => {
+  const people = useSignal<Participant[] | undefined>(undefined);
   const cursor = useSignal<string | undefined>(undefined);
   const refused = useSignal('');
   const more = async () => {
     try {
-      const page = await deeds[deed](
+      const page = await kinds[kind](
         { conversation_id: dialog.conversation_id!, seq: message.seq, cursor: cursor.value },
         message,
       );
@@ -65,11 +65,11 @@ export const who = (deed: Deed, dialog: Dialog, message: Message) => () => {
   };
   useEffect(() => void more(), []);
   return (
-    <Sheet title={t.who[deed]}>
+    <Sheet title={t.who[kind]}>
       <ul class="rows people scroll">
         {people.value?.map((p) => (
           <li key={p.user}>
-            <PersonFace id={p.user} size={36} />
+            <PersonAvatar id={p.user} size={36} />
             <b class="grow cut" dir="auto">
               {nameOf(person(p.user))}
             </b>

@@ -1,12 +1,12 @@
 // Opens the emoji: they and their names are loaded when they are first needed.
 
 import { h } from 'preact';
-import { closeMenu, openMenu, placeOf } from '../ui/menu.tsx';
+import { closeMenu, openMenu, menuPosition } from '../ui/menu.tsx';
 import { t } from '../i18n/index.ts';
 
 /** pickEmoji asks for an emoji. For a field it stays open for more, unless one was taken by a key; then the person goes on writing. */
 export async function pickEmoji(event: Event, choose: (emoji: string) => void, field?: HTMLElement) {
-  const at = placeOf(event);
+  const at = menuPosition(event);
   closeMenu();
   const { Picker, prepare } = await import('./emoji/picker.tsx');
   await prepare();

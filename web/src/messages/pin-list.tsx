@@ -1,16 +1,16 @@
 // All messages that are pinned in a conversation.
 
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
 import type { Message } from '../store/log.ts';
 import { authorOf } from '../dialogs/list.tsx';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
-import { brief, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/all.ts';
 import { may } from './actions.tsx';
-import { gist } from './preview.ts';
+import { previewText } from './preview.ts';
 import { pins, setPinned } from './pins.tsx';
 
 export function Pins({ conversation }: { conversation: number }) {
@@ -21,7 +21,7 @@ export function Pins({ conversation }: { conversation: number }) {
   const unpin = () => {
     closeSheet();
     all.value = [];
-    void post('Pins.Unpin', { conversation_id: conversation });
+    void enqueue('Pins.Unpin', { conversation_id: conversation });
   };
   return (
     <Sheet title={t.pinnedMessages(messages.length)}>
@@ -29,16 +29,16 @@ export function Pins({ conversation }: { conversation: number }) {
         {messages.map((m) => (
           <li key={m.seq}>
             <a class="grow said" href={toChat(conversation, m.seq)} onClick={closeSheet}>
-              {m.by && <PersonFace id={m.by} size={36} />}
+              {m.by && <PersonAvatar id={m.by} size={36} />}
               <span class="grow">
                 <span class="first">
                   <b class="cut" dir="auto">
                     {authorOf(d, m)}
                   </b>
-                  <span class="tiny soft">{brief(m.at)}</span>
+                  <span class="tiny soft">{formatShortTime(m.at)}</span>
                 </span>
                 <span class="three" dir="auto">
-                  {gist(m.body)}
+                  {previewText(m.body)}
                 </span>
               </span>
             </a>

@@ -3,16 +3,16 @@
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { PinItem } from '../api/types.gen.ts';
-import { call, open } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import { overdue, type Message } from '../store/log.ts';
-import { post } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
+import { enqueue } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
 import { t } from '../i18n/index.ts';
-import { gist } from './preview.ts';
+import { previewText } from './preview.ts';
 
 const known = new Map<number, Signal<readonly PinItem[]>>();
 
@@ -22,7 +22,7 @@ export function pins(conversation: number) {
   return there;
 }
 
-export async function askPins(conversation: number) {
+export async function fetchPins(conversation: number) {
   const all: PinItem[] = [];
   try {
     for (let more: boolean | undefined = true; more; ) {
@@ -36,7 +36,7 @@ export async function askPins(conversation: number) {
   }
 }
 
-hear((event) => {
+onEvent((event) => {
   const conversation = event.type === 'MessagesHidden' ? event.body.conversation_id : event.conversation;
   if (!conversation || !known.has(conversation)) return;
   const there = pins(conversation);
@@ -51,12 +51,12 @@ hear((event) => {
   if (
     ['Pinned', 'Unpinned', 'MessageEdited', 'MessageRevoked', 'MessagesExpired', 'MessagesHidden'].includes(event.type)
   )
-    paced(() => askPins(conversation), there);
+    throttled(() => fetchPins(conversation), there);
 });
 
 // Without a connection the server cannot be asked, and a pinned message need not be in the log.
 setInterval(() => {
-  if (open.value) return;
+  if (connected.value) return;
   for (const there of known.values()) {
     const left = there.value.filter((p) => !overdue(p.message as Message, Date.now()));
     if (left.length < there.value.length) there.value = left;
@@ -69,8 +69,8 @@ export const isPinned = (conversation: number, seq: number) =>
 export function setPinned(conversation: number, message: Message, on: boolean) {
   const there = pins(conversation);
   there.value = on ? [{ message }, ...there.value] : there.value.filter((p) => p.message?.seq !== message.seq);
-  void post(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() =>
-    askPins(conversation),
+  void enqueue(on ? 'Pins.Pin' : 'Pins.Unpin', { conversation_id: conversation, seq: message.seq }).catch(() =>
+    fetchPins(conversation),
   );
 }
 
@@ -79,11 +79,11 @@ async function showAll(conversation: number) {
   openSheet(() => <Pins conversation={conversation} />);
 }
 
-/** PinnedLine shows the latest pinned message above the log, and leads to the others. */
-export function PinnedLine({ conversation }: { conversation: number }) {
+/** PinnedBar shows the latest pinned message above the log, and leads to the others. */
+export function PinnedBar({ conversation }: { conversation: number }) {
   useEffect(() => {
-    if (open.value) void askPins(conversation);
-  }, [conversation, open.value]);
+    if (connected.value) void fetchPins(conversation);
+  }, [conversation, connected.value]);
   const [first, ...others] = pins(conversation).value;
   const message = first?.message as Message | undefined;
   if (!message) return null;
@@ -93,7 +93,7 @@ export function PinnedLine({ conversation }: { conversation: number }) {
       <a class="cut grow" href={toChat(conversation, message.seq)}>
         <b>{t.pinned}</b>{' '}
         <span class="soft" dir="auto">
-          {gist(message.body)}
+          {previewText(message.body)}
         </span>
       </a>
       {others.length > 0 && (

@@ -1,28 +1,28 @@
 // A poll in its message. The result has its place before it is there.
 
 import { useEffect } from 'preact/hooks';
-import { open as online } from '../api/socket.ts';
+import { connected as online } from '../api/socket.ts';
 import type { Content, PollItem } from '../api/types.gen.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
-import { ahead, moment, number, t } from '../i18n/index.ts';
+import { formatFutureTime, formatDateTime, formatNumber, t } from '../i18n/index.ts';
 import { isAdmin } from './actions.tsx';
 import { pollOf } from './preview.ts';
-import { askPolls, chosen, isOver, optionsIn, pollNow, vote } from './polls.ts';
-import { openWho } from './open-participants.ts';
-import { Words } from './message-text.tsx';
+import { fetchPolls, toggleOption, isOver, optionsIn, pollState, vote } from './polls.ts';
+import { openParticipants } from './open-participants.ts';
+import { MessageText } from './message-text.tsx';
 
 export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message }) {
   const conversation = d.conversation_id!;
   const { seq, body } = message;
-  const known = pollNow(conversation, seq);
+  const known = pollState(conversation, seq);
   const asks = known === undefined && seq > 0 && online.value;
   useEffect(() => {
-    if (asks) void askPolls(conversation, [message]).catch(() => {});
+    if (asks) void fetchPolls(conversation, [message]).catch(() => {});
   }, [asks]);
-  if (known === null) return <Words said={body.content!.text!} />;
+  if (known === null) return <MessageText said={body.content!.text!} />;
   const poll = known ?? { options: optionsIn(body) };
   const over = isOver(poll);
   const { options = [], mine = [], quiz, solution } = poll;
@@ -47,7 +47,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
             aria-pressed={own}
             aria-disabled={fixed}
             onClick={() => {
-              if (!fixed) void vote(conversation, seq, chosen(poll, i + 1)).catch(() => {});
+              if (!fixed) void vote(conversation, seq, toggleOption(poll, i + 1)).catch(() => {});
             }}
           >
             <i class={poll.multiple ? 'tick many' : 'tick'}>
@@ -57,7 +57,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
               {option}
             </span>
             <span class="num">
-              {told && voters > 0 && number(votes[i] ?? 0)}
+              {told && voters > 0 && formatNumber(votes[i] ?? 0)}
               {right && <span class="sr"> {t.rightAnswer}</span>}
             </span>
             <i class="bar" style={{ '--part': share }} />
@@ -69,7 +69,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
           {solution.explanation}
         </p>
       )}
-      <Foot dialog={d} message={message} poll={poll} over={over} />
+      <PollFooter dialog={d} message={message} poll={poll} over={over} />
     </div>
   );
 }
@@ -83,15 +83,15 @@ function kindOf({ anonymous, quiz, multiple }: PollItem): string {
 export const asMessage = (content: Content, at: number) =>
   ({ type: 'MessageSent', seq: 0, at, by: me.value, body: { content } }) as Message;
 
-/** Foot says how many have voted, and until when one can. Who voted for what is one tap away. */
-function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Message; poll: PollItem; over: boolean }) {
+/** PollFooter says how many have voted, and until when one can. Who voted for what is one tap away. */
+function PollFooter({ dialog: d, message, poll, over }: { dialog: Dialog; message: Message; poll: PollItem; over: boolean }) {
   const voters = poll.result?.voters ?? 0;
-  const ends = over ? t.pollClosed : poll.closes_at ? t.closesAt(ahead(poll.closes_at)) : '';
+  const ends = over ? t.pollClosed : poll.closes_at ? t.closesAt(formatFutureTime(poll.closes_at)) : '';
   const open = voters > 0 && !poll.anonymous && d.info && (!hasPosts(d) || isAdmin(d));
   return (
     <span class="foot">
       {open ? (
-        <button class="value" tabIndex={-1} onClick={() => void openWho('votes', d, message)}>
+        <button class="value" tabIndex={-1} onClick={() => void openParticipants('votes', d, message)}>
           {t.votes(voters)}
         </button>
       ) : voters ? (
@@ -101,7 +101,7 @@ function Foot({ dialog: d, message, poll, over }: { dialog: Dialog; message: Mes
       ) : (
         '…'
       )}
-      {ends && <span title={poll.closes_at ? moment(poll.closes_at) : undefined}> · {ends}</span>}
+      {ends && <span title={poll.closes_at ? formatDateTime(poll.closes_at) : undefined}> · {ends}</span>}
     </span>
   );
 }

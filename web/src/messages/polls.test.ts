@@ -1,28 +1,28 @@
 import { describe, expect, it } from 'vitest';
 import type { PollItem } from '../api/types.gen.ts';
-import { chosen, isOver, optionsIn, voted } from './polls.ts';
+import { toggleOption, isOver, optionsIn, applyVote } from './polls.ts';
 
 const poll: PollItem = { seq: 4, options: ['Mon', 'Tue', 'Wed'], mine: [1], result: { votes: [2, 0, 1], voters: 3 } };
 
 describe('voted', () => {
   it('moves a vote', () =>
-    expect(voted(poll, [3])).toMatchObject({ mine: [3], result: { votes: [1, 0, 2], voters: 3 } }));
+    expect(applyVote(poll, [3])).toMatchObject({ mine: [3], result: { votes: [1, 0, 2], voters: 3 } }));
   it('takes a vote back', () =>
-    expect(voted(poll, [])).toMatchObject({ mine: [], result: { votes: [1, 0, 1], voters: 2 } }));
+    expect(applyVote(poll, [])).toMatchObject({ mine: [], result: { votes: [1, 0, 1], voters: 2 } }));
   it('counts who votes first once, for several options', () =>
-    expect(voted({ ...poll, mine: undefined }, [1, 2])).toMatchObject({
+    expect(applyVote({ ...poll, mine: undefined }, [1, 2])).toMatchObject({
       mine: [1, 2],
       result: { votes: [3, 1, 1], voters: 4 },
     }));
   it('knows no result that the server does not tell', () =>
-    expect(voted({ ...poll, result: undefined }, [2]).result).toBeUndefined());
+    expect(applyVote({ ...poll, result: undefined }, [2]).result).toBeUndefined());
 });
 
 describe('chosen', () => {
-  it('replaces the one that was chosen', () => expect(chosen(poll, 2)).toEqual([2]));
-  it('takes back what is clicked again', () => expect(chosen(poll, 1)).toEqual([]));
+  it('replaces the one that was chosen', () => expect(toggleOption(poll, 2)).toEqual([2]));
+  it('takes back what is clicked again', () => expect(toggleOption(poll, 1)).toEqual([]));
   it('adds where several are allowed, in their order', () =>
-    expect(chosen({ ...poll, multiple: true, mine: [3] }, 1)).toEqual([1, 3]));
+    expect(toggleOption({ ...poll, multiple: true, mine: [3] }, 1)).toEqual([1, 3]));
 });
 
 it('a poll is over when it was closed, or when its time has come', () => {

@@ -2,21 +2,21 @@
 
 import type { PollItem } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
-import { each } from '../store/per-conversation.ts';
+import { throttled } from '../api/throttle.ts';
+import { perConversation } from '../store/per-conversation.ts';
 import type { Message } from '../store/log.ts';
-import { pending, post } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
+import { pending, enqueue } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
 import { pollOf } from './preview.ts';
 
 /** null: the message looks like a poll and is none. */
-const polls = each<ReadonlyMap<number, PollItem | null>>(new Map());
+const polls = perConversation<ReadonlyMap<number, PollItem | null>>(new Map());
 
 /** The server tells of so many at a time. */
 const most = 16;
 
-/** askPolls learns how the polls among some messages stand. */
-export async function askPolls(conversation: number, messages: readonly Message[]) {
+/** fetchPolls learns how the polls among some messages stand. */
+export async function fetchPolls(conversation: number, messages: readonly Message[]) {
   await ask(
     conversation,
     messages.filter((m) => isPoll(m.body)).map((m) => m.seq),
@@ -41,7 +41,7 @@ const changed = new Map<number, Set<number>>();
 /** In a lively poll the result changes with each vote, and is asked for twice a second. */
 const pace = 500;
 
-hear((event) => {
+onEvent((event) => {
   const { conversation } = event;
   if (event.type === 'Connected')
     for (const [id, there] of polls.all()) void ask(id, [...there.value.keys()].slice(-most)).catch(() => {});
@@ -56,29 +56,29 @@ hear((event) => {
   void ask(conversation, [event.body.seq!]).catch(() => {});
   const more = new Set<number>();
   changed.set(conversation, more);
-  setTimeout(paced, pace, () => {
+  setTimeout(throttled, pace, () => {
     changed.delete(conversation);
     void ask(conversation, [...more]).catch(() => {});
   });
 });
 
-/** pollNow is how a poll stands, with a vote of the person's that is still on its way. undefined: not known yet. */
-export function pollNow(conversation: number, seq: number): PollItem | null | undefined {
+/** pollState is how a poll stands, with a vote of the person's that is still on its way. undefined: not known yet. */
+export function pollState(conversation: number, seq: number): PollItem | null | undefined {
   const poll = polls(conversation).value.get(seq);
   const sending = pending('Polls.Vote', conversation).findLast((s) => s.request.seq === seq);
-  return poll && sending ? voted(poll, sending.request.options ?? []) : poll;
+  return poll && sending ? applyVote(poll, sending.request.options ?? []) : poll;
 }
 
 /** vote says what the person votes for from now on. */
 export async function vote(conversation: number, seq: number, options: number[]) {
-  await post('Polls.Vote', { conversation_id: conversation, seq, options });
+  await enqueue('Polls.Vote', { conversation_id: conversation, seq, options });
   const there = polls(conversation);
   const poll = there.value.get(seq);
-  if (poll) there.value = new Map(there.value).set(seq, voted(poll, options));
+  if (poll) there.value = new Map(there.value).set(seq, applyVote(poll, options));
 }
 
-/** voted is what a poll is when the person has voted for these options. */
-export function voted(poll: PollItem, options: readonly number[]): PollItem {
+/** applyVote is what a poll is when the person has voted for these options. */
+export function applyVote(poll: PollItem, options: readonly number[]): PollItem {
   const mine = poll.mine ?? [];
   const { votes = [], voters = 0, closed } = poll.result ?? {};
   const by = (option: number) => Number(options.includes(option)) - Number(mine.includes(option));
@@ -93,8 +93,8 @@ export function voted(poll: PollItem, options: readonly number[]): PollItem {
   };
 }
 
-/** chosen is what somebody votes for after a click on an option: it is added or taken back, or takes the place of another. */
-export function chosen(poll: PollItem, option: number): number[] {
+/** toggleOption is what somebody votes for after a click on an option: it is added or taken back, or takes the place of another. */
+export function toggleOption(poll: PollItem, option: number): number[] {
   const mine = poll.mine ?? [];
   if (mine.includes(option)) return mine.filter((o) => o !== option);
   return poll.multiple ? [...mine, option].sort((a, b) => a - b) : [option];

@@ -4,13 +4,13 @@ import type { MessageSent } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
 
-/** label cuts a name or a line. A browser needs seconds to lay out some texts that are as long as the server allows. */
-export const label = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
+/** truncate cuts a name or a line. A browser needs seconds to lay out some texts that are as long as the server allows. */
+export const truncate = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
 
-export const gist = (message: MessageSent | undefined) => label(wholeGist(message));
+export const previewText = (message: MessageSent | undefined) => truncate(fullPreviewText(message));
 
-/** wholeGist cuts names and titles, but no text or caption. */
-export function wholeGist(message: MessageSent | undefined): string {
+/** fullPreviewText cuts names and titles, but no text or caption. */
+export function fullPreviewText(message: MessageSent | undefined): string {
   if (!message) return t.cannotSee;
   if (message.revoked) return t.deleted;
   const c = message.content;
@@ -33,14 +33,14 @@ export function wholeGist(message: MessageSent | undefined): string {
       ? t.video
       : c.album
         ? t.album
-        : c.file && (label(c.file.name) || t.file);
+        : c.file && (truncate(c.file.name) || t.file);
   if (kind) return captionOf(c) ? `${kind} · ${captionOf(c).replaceAll('\n', ' ')}` : kind;
   if (c.voice) return t.voice;
-  if (c.sticker) return `${label(c.sticker.emoji)} ${t.sticker}`.trim();
-  if (c.link) return label(c.link.title || c.link.url) || t.link;
-  if (c.location) return label(c.location.name) || t.location;
+  if (c.sticker) return `${truncate(c.sticker.emoji)} ${t.sticker}`.trim();
+  if (c.link) return truncate(c.link.title || c.link.url) || t.link;
+  if (c.location) return truncate(c.location.name) || t.location;
   if (c.live) return t.liveLocation;
-  if (c.contact) return label(c.contact.name) || t.contact;
+  if (c.contact) return truncate(c.contact.name) || t.contact;
   return t.newer;
 }
 

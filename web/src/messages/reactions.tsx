@@ -4,10 +4,10 @@
 import { signal, type Signal } from '@preact/signals';
 import type { MessageReactions, ReactionCount } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
-import { hear } from '../store/sync.ts';
-import { pending, post } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
+import { pending, enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { list, number, t } from '../i18n/index.ts';
+import { formatList, formatNumber, t } from '../i18n/index.ts';
 
 const known = new Map<number, Signal<ReadonlyMap<number, MessageReactions>>>();
 
@@ -20,8 +20,8 @@ function of(conversation: number) {
 /** asked are the messages that are on the page, by conversation: what happens to them comes as signals from then on. */
 const asked = new Map<number, Set<number>>();
 
-/** askReactions learns how people have reacted to messages, unless it is known. */
-export async function askReactions(conversation: number, seqs: number[]) {
+/** fetchReactions learns how people have reacted to messages, unless it is known. */
+export async function fetchReactions(conversation: number, seqs: number[]) {
   let there = asked.get(conversation);
   if (!there) asked.set(conversation, (there = new Set()));
   const fresh = seqs.filter((seq) => !there.has(seq));
@@ -41,10 +41,10 @@ export async function askReactions(conversation: number, seqs: number[]) {
 /** anew asks again: signals may have been lost. */
 function anew(conversation: number, seqs: number[]) {
   for (const seq of seqs) asked.get(conversation)?.delete(seq);
-  void askReactions(conversation, seqs);
+  void fetchReactions(conversation, seqs);
 }
 
-hear((event) => {
+onEvent((event) => {
   const { conversation } = event;
   if (event.type === 'Connected') for (const [id, seqs] of asked) anew(id, [...seqs].slice(-120));
   if (!conversation || !known.has(conversation)) return;
@@ -86,7 +86,7 @@ export async function react(conversation: number, seq: number, emoji: string) {
   const { mine } = reactionsTo(conversation, seq);
   const next = mine.includes(emoji) ? mine.filter((e) => e !== emoji) : [emoji];
   const there = of(conversation);
-  await post('Reactions.React', { conversation_id: conversation, seq, emoji: next }).then(
+  await enqueue('Reactions.React', { conversation_id: conversation, seq, emoji: next }).then(
     () => {
       there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) });
     },
@@ -107,11 +107,11 @@ export function Reactions({ conversation, seq }: { conversation: number; seq: nu
             key={c.emoji}
             tabIndex={-1}
             aria-pressed={mine.includes(c.emoji!)}
-            title={names.length ? list(more > 0 ? [...names, t.others(more)] : names) : undefined}
+            title={names.length ? formatList(more > 0 ? [...names, t.others(more)] : names) : undefined}
             aria-label={t.reacted(c.emoji!, c.count ?? 0)}
             onClick={() => void react(conversation, seq, c.emoji!)}
           >
-            {c.emoji} {number(c.count ?? 0)}
+            {c.emoji} {formatNumber(c.count ?? 0)}
           </button>
         );
       })}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Log, Row } from '../store/log.ts';
-import { after, firstUnread, type Reader } from './read-state.ts';
+import { applyViewport, firstUnread, type ReadState } from './read-state.ts';
 
 const logOf = (first: number, last: number, more: Partial<Log> = {}): Log => ({
   rows: Array.from(
@@ -38,11 +38,11 @@ interface Step {
 }
 
 /** through is a reader after some sights of ten messages each, in a chat where nothing was read. */
-const through = (is: Reader['is'], ...steps: Step[]) =>
-  steps.reduce<Reader>(
+const through = (is: ReadState['is'], ...steps: Step[]) =>
+  steps.reduce<ReadState>(
     (reader, { first, looks = true, scrolled = 0, answer = false, newest = 100 }) => {
       const last = first && first + 9;
-      return after(
+      return applyViewport(
         reader,
         { first, last, answer, atEnd: !first || last === newest, scrolled },
         looks,

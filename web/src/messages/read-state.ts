@@ -4,7 +4,7 @@
 import type { DialogState } from '../api/types.gen.ts';
 import { beginsAfter, messagesOf, type Log } from '../store/log.ts';
 
-export interface Reader {
+export interface ReadState {
   /** The person has seen all messages up to this seq, or has chosen to pass them. */
   passed: number;
   is:
@@ -14,8 +14,8 @@ export interface Reader {
     | 'ahead'; // The screen is past unread messages, and they have not chosen that.
 }
 
-/** A Sight is what is on the screen. */
-export interface Sight {
+/** Viewport is what is on the screen. */
+export interface Viewport {
   first: number; // The seqs of the first and of the last message; 0 without any.
   last: number;
   answer: boolean; // An answer that still grows is in sight. It has no seq yet.
@@ -33,14 +33,14 @@ export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: str
     : (rows[0]?.seq ?? (log.after ? from : Infinity));
 }
 
-/** after is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
-export function after(
-  { passed, is }: Reader,
-  { first, last, answer, atEnd, scrolled }: Sight,
+/** applyViewport is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
+export function applyViewport(
+  { passed, is }: ReadState,
+  { first, last, answer, atEnd, scrolled }: Viewport,
   looks: boolean,
   unread: number,
   newest: number,
-): Reader {
+): ReadState {
   const watches = is === 'following' && looks && last > 0;
   const scrollsOn = is === 'reading' && scrolled > 0;
   const skips = !watches && !scrollsOn && unread < (first || Infinity);

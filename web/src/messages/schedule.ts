@@ -2,12 +2,12 @@
 
 import type { Content, Reply, ScheduledItem } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
-import { each } from '../store/per-conversation.ts';
-import { pending, post } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
-import { placeOf } from '../ui/menu.tsx';
+import { perConversation } from '../store/per-conversation.ts';
+import { pending, enqueue } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
+import { menuPosition } from '../ui/menu.tsx';
 
-const waiting = each<readonly ScheduledItem[]>([]);
+const waiting = perConversation<readonly ScheduledItem[]>([]);
 
 /** scheduledIn are the person's messages that wait in a conversation, by their time. */
 export const scheduledIn = (conversation: number) =>
@@ -17,7 +17,7 @@ export const scheduledIn = (conversation: number) =>
 export const countScheduled = (conversation: number) =>
   waiting(conversation).value.length + pending('Timers.Schedule', conversation).length;
 
-export async function askScheduled(conversation: number) {
+export async function fetchScheduled(conversation: number) {
   const all: ScheduledItem[] = [];
   for (let more: boolean | undefined = true; more; ) {
     const page = await call('Timers.Scheduled', { conversation_id: conversation, after: all.at(-1)?.id });
@@ -27,21 +27,21 @@ export async function askScheduled(conversation: number) {
   waiting(conversation).value = all;
 }
 
-hear((event) => {
-  if (event.type === 'ScheduledChanged' && event.conversation) void askScheduled(event.conversation).catch(() => {});
+onEvent((event) => {
+  if (event.type === 'ScheduledChanged' && event.conversation) void fetchScheduled(event.conversation).catch(() => {});
 });
 
-export interface Later {
+export interface ScheduledMessage {
   content: Content;
   reply?: Reply;
   at: number;
 }
-export const sendLater = (conversation: number, message: Later) =>
-  post('Timers.Schedule', { conversation_id: conversation, ...message });
+export const sendLater = (conversation: number, message: ScheduledMessage) =>
+  enqueue('Timers.Schedule', { conversation_id: conversation, ...message });
 
-/** laterMenu asks when something is to be sent. */
-export function laterMenu(event: Event, choose: (at: number) => void) {
+/** scheduleMenu asks when something is to be sent. */
+export function scheduleMenu(event: Event, choose: (at: number) => void) {
   event.preventDefault();
-  const place = placeOf(event);
-  void import('./scheduled.tsx').then((m) => m.offerMoments(place, choose));
+  const place = menuPosition(event);
+  void import('./scheduled.tsx').then((m) => m.timePresetMenu(place, choose));
 }

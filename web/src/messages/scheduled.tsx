@@ -2,23 +2,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { ScheduledItem } from '../api/types.gen.ts';
-import { discard, pending, post } from '../store/outbox.ts';
+import { discard, pending, enqueue } from '../store/outbox.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { openMenu, type Place } from '../ui/menu.tsx';
+import { openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { ahead, t } from '../i18n/all.ts';
-import { gist } from './preview.ts';
-import { askScheduled, scheduledIn } from './schedule.ts';
-import { trimmed, typed, type Written } from './entities.ts';
-import { moments } from './time-presets.ts';
+import { formatFutureTime, t } from '../i18n/all.ts';
+import { previewText } from './preview.ts';
+import { fetchScheduled, scheduledIn } from './schedule.ts';
+import { trimmed, applyInput, type RichText } from './entities.ts';
+import { timePresets } from './time-presets.ts';
 
-export const showScheduled = (conversation: number) => openSheet(() => <Scheduled conversation={conversation} />);
+export const showScheduled = (conversation: number) => openSheet(() => <ScheduledList conversation={conversation} />);
 
-function Scheduled({ conversation }: { conversation: number }) {
+function ScheduledList({ conversation }: { conversation: number }) {
   const [items, unsent] = [scheduledIn(conversation), pending('Timers.Schedule', conversation)];
-  useEffect(() => void askScheduled(conversation).catch(() => {}), []);
+  useEffect(() => void fetchScheduled(conversation).catch(() => {}), []);
   return (
     <Sheet
       title={
@@ -35,10 +35,10 @@ function Scheduled({ conversation }: { conversation: number }) {
           <li key={id}>
             <span class="grow">
               <span class="three" dir="auto">
-                {gist({ content: request.content })}
+                {previewText({ content: request.content })}
               </span>
               <span class="small soft">
-                {ahead(request.at!)} · {t.sending}
+                {formatFutureTime(request.at!)} · {t.sending}
               </span>
             </span>
             {held && button('bin', t.dontSend, () => discard(id))}
@@ -58,12 +58,12 @@ const button = (icon: IconName, name: string, act: () => void) => (
 
 function Item({ conversation: conversation_id, item }: { conversation: number; item: ScheduledItem }) {
   const { id } = item;
-  const going = !open.value && pending('Timers.CancelScheduled', conversation_id).some((s) => s.request.id === id);
+  const going = !connected.value && pending('Timers.CancelScheduled', conversation_id).some((s) => s.request.id === id);
   return (
     <li>
       <span class="grow">
         <span class="three" dir="auto">
-          {gist({ content: item.content })}
+          {previewText({ content: item.content })}
         </span>
         <span class="small soft">
           {going
@@ -72,14 +72,14 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
               ? t.refusedAtItsTime
               : item.stopped
                 ? t.stoppedByTakeBack
-                : ahead(item.at!)}
+                : formatFutureTime(item.at!)}
         </span>
       </span>
       {!going && (
         <span class="tools">
           {button('write', t.change, () => openSheet(() => <Change conversation={conversation_id} item={item} />))}
-          {button('bin', t.dontSend, () => void post('Timers.CancelScheduled', { conversation_id, id }))}
-          {button('send', t.sendNow, () => void post('Timers.ChangeScheduled', { conversation_id, id, now: true }))}
+          {button('bin', t.dontSend, () => void enqueue('Timers.CancelScheduled', { conversation_id, id }))}
+          {button('send', t.sendNow, () => void enqueue('Timers.ChangeScheduled', { conversation_id, id, now: true }))}
         </span>
       )}
     </li>
@@ -108,12 +108,12 @@ export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => 
 
 function Change({ conversation, item }: { conversation: number; item: ScheduledItem }) {
   const text = item.content?.text;
-  const written = useSignal<Written>({ text: text?.text ?? '', marks: text?.entities });
+  const written = useSignal<RichText>({ text: text?.text ?? '', marks: text?.entities });
   const at = useSignal(item.at!);
   const submit = (e: Event) => {
     e.preventDefault();
     const { text: words, marks } = trimmed(written.value);
-    void post('Timers.ChangeScheduled', {
+    void enqueue('Timers.ChangeScheduled', {
       conversation_id: conversation,
       id: item.id,
       at: at.value,
@@ -134,7 +134,7 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
             aria-label={t.message}
             value={written.value.text}
             onInput={(e) => {
-              written.value = typed(written.value, e.currentTarget.value, e.currentTarget.selectionStart);
+              written.value = applyInput(written.value, e.currentTarget.value, e.currentTarget.selectionStart);
             }}
           />
         )}
@@ -154,18 +154,18 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
   );
 }
 
-export const offerMoments = (place: Place, choose: (at: number) => void) =>
+export const timePresetMenu = (place: MenuPosition, choose: (at: number) => void) =>
   openMenu(place, t.sendLater, [
-    ...moments(Date.now()).map(({ when, at }) => ({
+    ...timePresets(Date.now()).map(({ when, at }) => ({
       icon: 'clock' as const,
-      name: t.moments[when](ahead(at)),
+      name: t.moments[when](formatFutureTime(at)),
       act: () => choose(at),
     })),
-    { icon: 'clock', name: t.chooseTime, act: () => askWhen(choose) },
+    { icon: 'clock', name: t.chooseTime, act: () => pickDateTime(choose) },
   ]);
 
-/** askWhen asks for a day and a time. */
-export const askWhen = (choose: (at: number) => void) =>
+/** pickDateTime asks for a day and a time. */
+export const pickDateTime = (choose: (at: number) => void) =>
   openSheet(() => {
     const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);
     return (
@@ -185,7 +185,7 @@ export const askWhen = (choose: (at: number) => void) =>
             }}
           />
           <footer class="ends">
-            <button class="button main">{t.sendThen(ahead(at.value))}</button>
+            <button class="button main">{t.sendThen(formatFutureTime(at.value))}</button>
           </footer>
         </form>
       </Sheet>

@@ -1,12 +1,12 @@
 // The box in which messages scroll. Whatever is added or removed, what the person looks at stays where it is.
 
-import type { Sight } from './read-state.ts';
+import type { Viewport } from './read-state.ts';
 
 /** Who is less than so many px above the end follows new messages. */
 const nearEnd = 40;
 
-/** A Place is where a message in sight is, within everything that can be scrolled. An answer that still grows has no seq. */
-interface Place {
+/** ScrollAnchor is where a message in sight is, within everything that can be scrolled. An answer that still grows has no seq. */
+interface ScrollAnchor {
   seq: number;
   top: number;
   height: number;
@@ -21,7 +21,7 @@ export class Scroller {
   /** first is the seq of the first message in sight; 0 without any. */
   first = 0;
   /** How things were at the last look. top is how far it was scrolled. */
-  private was = { top: -1, height: 0, sight: 0, places: [] as Place[] };
+  private was = { top: -1, height: 0, sight: 0, places: [] as ScrollAnchor[] };
 
   below = () => this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
   find = (seq: number) => this.box.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
@@ -78,10 +78,10 @@ export class Scroller {
   }
 
   /** look remembers how things are, and returns what is in sight. atNow says that the page has the newest messages. */
-  look(atNow: boolean, scrolled: number): Sight {
+  look(atNow: boolean, scrolled: number): Viewport {
     const { box } = this;
     const { top, bottom } = box.getBoundingClientRect();
-    const places: Place[] = [];
+    const places: ScrollAnchor[] = [];
     for (const el of box.querySelectorAll<HTMLElement>(`[data-seq], ${growing}`)) {
       const r = el.getBoundingClientRect();
       if (r.bottom <= top) continue;

@@ -3,7 +3,7 @@
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -11,33 +11,33 @@ import { openMenu } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
 import { remove } from './actions.tsx';
-import { stopChoosing } from './selection.ts';
+import { clearSelection } from './selection.ts';
 import { forwardable, openForward } from './forward.ts';
 import { revocable } from './limits.ts';
 
-export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
+export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages: readonly Message[] }) {
   const conversation = d.conversation_id!;
   useEffect(() => {
     const leave = (e: KeyboardEvent) => {
       if (e.key !== 'Escape' || e.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return;
       e.preventDefault();
-      stopChoosing();
+      clearSelection();
     };
     addEventListener('keydown', leave, true);
     return () => {
       removeEventListener('keydown', leave, true);
-      stopChoosing();
+      clearSelection();
     };
   }, [conversation]);
   const seqs = messages.map((m) => m.seq);
   const none = !messages.length;
   const copy = () => {
-    void navigator.clipboard.writeText(wordsOf(d, messages));
-    stopChoosing();
+    void navigator.clipboard.writeText(textOfMessages(d, messages));
+    clearSelection();
   };
   return (
     <div class="composer" role="toolbar" aria-label={t.chosen(messages.length)}>
-      <button class="icon" aria-label={t.cancel} onClick={stopChoosing}>
+      <button class="icon" aria-label={t.cancel} onClick={clearSelection}>
         <Icon name="x" />
       </button>
       <b class="grow text cut" role="status">
@@ -73,8 +73,8 @@ export function Choosing({ dialog: d, messages }: { dialog: Dialog; messages: re
   );
 }
 
-/** wordsOf is the text of messages; of several, with who says it. */
-export function wordsOf(d: Dialog, messages: readonly Message[]): string {
+/** textOfMessages is the text of messages; of several, with who says it. */
+export function textOfMessages(d: Dialog, messages: readonly Message[]): string {
   const text = (m: Message) => m.body.content?.text?.text ?? captionOf(m.body.content);
   if (messages.length === 1) return text(messages[0]!);
   return messages
@@ -87,15 +87,15 @@ function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
   const conversation_id = d.conversation_id!;
   const seqs = messages.map((m) => m.seq);
   const forAll = () => {
-    stopChoosing();
-    for (const seq of seqs) void post('Messages.Revoke', { conversation_id, seq });
+    clearSelection();
+    for (const seq of seqs) void enqueue('Messages.Revoke', { conversation_id, seq });
   };
   openMenu(event, t.delete, [
     {
       icon: 'bin',
       name: t.deleteForMe,
       act: () => {
-        stopChoosing();
+        clearSelection();
         remove(conversation_id, seqs);
       },
     },

@@ -3,19 +3,19 @@
 import { signal } from '@preact/signals';
 import type { Message } from '../store/log.ts';
 
-interface Chosen {
+interface MessageSelection {
   conversation: number;
   messages: readonly Message[];
 }
-const chosen = signal<Chosen | undefined>(undefined);
+const chosen = signal<MessageSelection | undefined>(undefined);
 
-/** chosenIn returns what is chosen in a conversation, in order; undefined: nobody is choosing there. */
-export const chosenIn = (conversation: number) =>
+/** selectedIn returns what is chosen in a conversation, in order; undefined: nobody is choosing there. */
+export const selectedIn = (conversation: number) =>
   chosen.value?.conversation === conversation ? chosen.value.messages : undefined;
 
-/** choose adds a message to those that are chosen, or takes it out. The first one begins it. */
-export function choose(conversation: number, message: Message) {
-  const there = chosenIn(conversation) ?? [];
+/** toggleSelected adds a message to those that are chosen, or takes it out. The first one begins it. */
+export function toggleSelected(conversation: number, message: Message) {
+  const there = selectedIn(conversation) ?? [];
   const rest = there.filter((m) => m.seq !== message.seq);
   chosen.value = {
     conversation,
@@ -23,20 +23,20 @@ export function choose(conversation: number, message: Message) {
   };
 }
 
-export const stopChoosing = () => {
+export const clearSelection = () => {
   chosen.value = undefined;
 };
 
-/** choosing has clicks and keys on a message choose it, before anything in the message hears of them. */
-export function choosing(conversation: number, message: Message) {
-  const there = chosenIn(conversation);
+/** selectionHandlers has clicks and keys on a message choose it, before anything in the message hears of them. */
+export function selectionHandlers(conversation: number, message: Message) {
+  const there = selectedIn(conversation);
   if (!there) return undefined;
   const is = there.some((m) => m.seq === message.seq);
   const take = (event: Event) => {
     if (event instanceof KeyboardEvent && event.key !== 'Enter' && event.key !== ' ') return;
     event.preventDefault();
     event.stopPropagation();
-    if (event.type !== 'contextmenu') choose(conversation, message);
+    if (event.type !== 'contextmenu') toggleSelected(conversation, message);
   };
   return {
     'data-chosen': is,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { TextEntity } from '../api/types.gen.ts';
-import { hostOf, names, partsOf, type Part } from './spans.ts';
+import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
 /** drawn writes parts as tags, to see what is in what. */
 function drawn(text: string, entities: TextEntity[] = []): string {
-  const draw = (from: number, to: number, parts: Part[]): string => {
+  const draw = (from: number, to: number, parts: Span[]): string => {
     let out = '';
     for (const p of parts) {
       out += `${text.slice(from, p.from)}<${p.type}>${draw(p.from, p.to, p.parts)}</>`;
@@ -12,9 +12,9 @@ function drawn(text: string, entities: TextEntity[] = []): string {
     }
     return out + text.slice(from, to);
   };
-  return draw(0, text.length, partsOf({ text, entities }));
+  return draw(0, text.length, spansOf({ text, entities }));
 }
-const links = (text: string) => partsOf({ text }).map((p) => p.value);
+const links = (text: string) => spansOf({ text }).map((p) => p.value);
 
 describe('marked parts', () => {
   it('are in each other', () =>
@@ -67,7 +67,7 @@ describe('a link', () => {
   it('names its host only if nobody can take it for another', () => {
     const plain = ['https://a.b', 'HTTP://A.b:81/c', 'https://a.b?c'];
     expect(
-      [...plain, 'https://bank.example@a.b/', 'https://b\u0430nk.example'].filter((url) => names(url, hostOf(url)!)),
+      [...plain, 'https://bank.example@a.b/', 'https://b\u0430nk.example'].filter((url) => matchesHost(url, hostOf(url)!)),
     ).toEqual(plain);
     expect(['javascript://a.b/%0aalert(1)', 'https://['].map(hostOf)).toEqual([undefined, undefined]);
   });

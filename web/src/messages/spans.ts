@@ -2,16 +2,16 @@
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
 
-export interface Part {
+export interface Span {
   from: number;
   to: number;
   type: string;
   value?: string;
-  parts: Part[];
+  parts: Span[];
 }
 
-/** partsOf returns the parts that a text is marked with, and its links. What crosses the end of a part goes on after it. */
-export function partsOf({ text = '', entities = [] }: Text): Part[] {
+/** spansOf returns the parts that a text is marked with, and its links. What crosses the end of a part goes on after it. */
+export function spansOf({ text = '', entities = [] }: Text): Span[] {
   const marks = entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length); // What is beyond the text marks nothing.
   const taken = marks.filter((p) => ['link', 'mention', 'code', 'pre'].includes(p.type));
   const links = linksIn(text).filter((l) => !taken.some((p) => p.from < l.to && l.from < p.to));
@@ -21,28 +21,28 @@ export function partsOf({ text = '', entities = [] }: Text): Part[] {
 /** hostOf is where a link leads. Links that would run as code have none. */
 export const hostOf = (url: string) => (/^https?:\/\//i.test(url) && URL.canParse(url) ? new URL(url).host : undefined);
 
-/** names says whether a text is an address at a host, letter for letter. */
-export const names = (text: string, host: string) =>
+/** matchesHost says whether a text is an address at a host, letter for letter. */
+export const matchesHost = (text: string, host: string) =>
   text
     .toLowerCase()
     .replace(/^https?:\/\//, '')
     .split(/[/?#]/)[0] === host;
 
-const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Part => ({
+const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Span => ({
   from: offset,
   to: offset + length,
   type,
   value,
   parts: [],
 });
-const order = (a: Part, b: Part) => a.from - b.from || b.to - a.to;
+const order = (a: Span, b: Span) => a.from - b.from || b.to - a.to;
 
 /** Parts that lie deeper mark nothing: a hundred that cross each other would be cut into thousands. */
 const deepest = 8;
 
 /** nest takes from a row of parts those that begin before an end. */
-function nest(row: Part[], end: number, depth = 0): Part[] {
-  const out: Part[] = [];
+function nest(row: Span[], end: number, depth = 0): Span[] {
+  const out: Span[] = [];
   while (row[0] && row[0].from < end) {
     const part = row.shift()!;
     if (depth === deepest) continue;
@@ -59,7 +59,7 @@ function nest(row: Part[], end: number, depth = 0): Part[] {
 /** A link goes up to a blank, or to a sign that no address has. */
 const links = /(?<![a-z0-9@/])(?:https?:\/\/|www\.)(?=[\p{L}\p{N}])[^\s<>"，。！？；：、（）「」『』《》【】]+/giu;
 
-function linksIn(text: string): Part[] {
+function linksIn(text: string): Span[] {
   return [...text.matchAll(links)].map(({ 0: found, index: from }) => {
     const url = withoutEnd(found);
     return {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { moments } from './time-presets.ts';
+import { timePresets } from './time-presets.ts';
 
 const at = (text: string) => new Date(text).getTime();
-const offered = (now: string) => moments(at(now)).map((m) => [m.when, new Date(m.at).toString().slice(0, 21)]);
+const offered = (now: string) => timePresets(at(now)).map((m) => [m.when, new Date(m.at).toString().slice(0, 21)]);
 
 it('offers an hour, tonight and tomorrow morning', () => {
   expect(offered('2026-12-17T15:20:30')).toEqual([

@@ -2,8 +2,8 @@
 
 const hour = 3_600_000;
 
-/** moments are sensible times to send something: full minutes, and never in the next half hour. */
-export function moments(now: number): { when: 'inAnHour' | 'tonight' | 'tomorrow'; at: number }[] {
+/** timePresets are sensible times to send something: full minutes, and never in the next half hour. */
+export function timePresets(now: number): { when: 'inAnHour' | 'tonight' | 'tomorrow'; at: number }[] {
   const today = (hours: number, days = 0) => {
     const at = new Date(now);
     at.setDate(at.getDate() + days);

@@ -1,9 +1,9 @@
 // A View is where the person is in a log. It moves the window as they scroll, leads them to messages, and says what they have read.
 
 import { signal, type Signal } from '@preact/signals';
-import { open, type Refused } from '../api/socket.ts';
+import { connected, type ApiError } from '../api/socket.ts';
 import {
-  after as logAfter,
+  applyEvent as logAfter,
   beginsAfter,
   empty,
   expired,
@@ -13,24 +13,24 @@ import {
   type Log,
   type Message,
 } from '../store/log.ts';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { dialog, log, me } from '../store/state.ts';
-import { catchingUp, type Old } from '../store/sync.ts';
-import { covered } from '../ui/sheet.tsx';
+import { catchingUp, type DetachedLog } from '../store/sync.ts';
+import { modalCount } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
-import { around, grow, hearChanges, meet } from './paging.ts';
-import { after, firstUnread, type Reader } from './read-state.ts';
-import { looking, seen } from './read-marker.ts';
+import { loadAround, loadMore, onMessageChanges, mergeWithLatest } from './paging.ts';
+import { applyViewport, firstUnread, type ReadState } from './read-state.ts';
+import { isPageActive, markSeen } from './read-marker.ts';
 import { Scroller } from './scroller.ts';
-import type { Fresh } from './message-groups.tsx';
-import { between, inside, lastOf, mostFor, screens, slid, step, type Window } from './window.ts';
+import type { UnreadRange } from './message-groups.tsx';
+import { between, messagesInWindow, lastOf, maxMessagesFor, screens, slideWindow, step, type Window } from './window.ts';
 
-/** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first picture. */
+/** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first image. */
 const screenful = () => Math.ceil((innerHeight - aroundThem) / shortest);
 const aroundThem = 150; // The height of what stands above and below the messages, in px,
 const shortest = 39; // and of a message with one line.
 const othersAfter = 100;
-const most = () => mostFor(screenful());
+const most = () => maxMessagesFor(screenful());
 const askAgain = 2000; // ms
 /** The view waits so many ms before it returns to unread messages, for the person may be on their way to another one. */
 const returnAfter = 300;
@@ -41,18 +41,18 @@ const returns = ['focus', 'visibilitychange'];
 /** A message that somebody was led to shines for a moment. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
 
-export class View {
+export class HistoryView {
   /** far says that the newest message is out of sight, and past that the person has left unread ones above. */
   readonly far = signal(false);
   readonly past = signal(false);
-  fresh?: Fresh;
+  fresh?: UnreadRange;
   readonly conversation: number;
-  readonly elsewhere: Old = signal(undefined);
+  readonly elsewhere: DetachedLog = signal(undefined);
   private readonly window: Signal<Window>;
   private readonly page = new Scroller();
-  private reader: Reader = { passed: 0, is: 'ahead' };
+  private reader: ReadState = { passed: 0, is: 'ahead' };
   private rows: Message[] = []; // Those that were shown last.
-  private drawn = false; // The first picture is on the screen.
+  private drawn = false; // The first image is on the screen.
   private target = 0; // The message to scroll to as soon as it is drawn.
   private asking?: object; // The one fetch whose reply is still wanted.
   private failed = false; // The last one has failed, so the view asks for nothing by itself for a while.
@@ -83,8 +83,8 @@ export class View {
 
   /** shown returns the messages for the page. While their place in the log is lost, they stay as they were. */
   shown(): Message[] {
-    const rows = inside(this.log(), this.window.value);
-    if (!open.value) this.changeRows((part) => without(part, expired(part.rows, Date.now())));
+    const rows = messagesInWindow(this.log(), this.window.value);
+    if (!connected.value) this.changeRows((part) => without(part, expired(part.rows, Date.now())));
     if (!this.lost()) this.rows = this.page.atEnd ? rows.slice(-most()) : rows.slice(0, most());
     return this.rows;
   }
@@ -114,7 +114,7 @@ export class View {
       if (this.failed || this.lost()) this.redraw();
       this.failed = false;
     }, askAgain);
-    const stop = hearChanges(this.conversation, (event) => {
+    const stop = onMessageChanges(this.conversation, (event) => {
       if (!this.lost()) return;
       this.changeRows((part) => logAfter(part, event));
       this.redraw();
@@ -139,7 +139,7 @@ export class View {
 
   /** settle follows each change of the page. */
   settle() {
-    const rows = inside(this.log(), this.window.value);
+    const rows = messagesInWindow(this.log(), this.window.value);
     if (rows.length > most())
       this.window.value = this.page.atEnd
         ? lastOf(rows, most() - step)
@@ -165,11 +165,11 @@ export class View {
     const sight = this.page.look(this.atNow(), scrolled);
     const looks = this.looks();
     const unread = this.unread();
-    const { is } = (this.reader = after(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0));
+    const { is } = (this.reader = applyViewport(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0));
     this.far.value = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
     this.past.value = is === 'visiting' && unread < (sight.first || Infinity);
     if (!looks || !sight.last || is === 'visiting') return;
-    if (is !== 'ahead') seen(this.conversation, sight.last);
+    if (is !== 'ahead') markSeen(this.conversation, sight.last);
     else this.returning ||= self.setTimeout(() => this.return(), returnAfter);
   }
 
@@ -179,11 +179,11 @@ export class View {
       this.toFresh();
   }
 
-  private looks = () => looking() && !covered.value && !catchingUp.value && !this.passing();
+  private looks = () => isPageActive() && !modalCount.value && !catchingUp.value && !this.passing();
 
   /** passing says that the view is on its way to a message. What it shows until then is not read. */
   private passing = () => Boolean(this.asking) || this.shown().some((m) => m.seq === this.target);
-  private mayAsk = () => open.value && !this.failed;
+  private mayAsk = () => connected.value && !this.failed;
 
   /** fill moves the window when the person comes near its end. */
   private fill() {
@@ -199,7 +199,7 @@ export class View {
 
   /** extend shows or loads more on one side, and says whether there is any. Each new window draws again, and comes back to fill. */
   private extend(way: 'before' | 'after'): boolean {
-    const next = slid(this.log(), this.rows, way, most());
+    const next = slideWindow(this.log(), this.rows, way, most());
     if (next) this.window.value = next;
     else if (this.log()[way] && this.mayAsk()) void this.load(way);
     else return false;
@@ -207,7 +207,7 @@ export class View {
   }
 
   private async load(way: 'before' | 'after') {
-    await grow(
+    await loadMore(
       this.conversation,
       this.elsewhere.value ? (this.elsewhere as Signal<Log>) : log(this.conversation),
       way,
@@ -220,7 +220,7 @@ export class View {
   /** enter shows a part of the log. If it touches the newest part, both are one. */
   private enter(part: Log) {
     const tail = log(this.conversation);
-    const whole = meet(part, tail.value);
+    const whole = mergeWithLatest(part, tail.value);
     if (whole) tail.value = whole;
     this.elsewhere.value = whole ? undefined : part;
   }
@@ -228,8 +228,8 @@ export class View {
   /** fetch gets the part around a message, unless the view has gone elsewhere by then. If the person has asked for it, they are told of a refusal. */
   private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
     const asking = (this.asking = {});
-    const part = await around(this.conversation, { around: seq }).catch((no: Refused) => {
-      if (asked && asking === this.asking) refusal.value = open.value ? no.message : t.notLoadedWhy;
+    const part = await loadAround(this.conversation, { around: seq }).catch((no: ApiError) => {
+      if (asked && asking === this.asking) lastError.value = connected.value ? no.message : t.notLoadedWhy;
     });
     if (asking !== this.asking) return;
     this.asking = undefined;

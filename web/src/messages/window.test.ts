@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Log, Row } from '../store/log.ts';
-import { between, inside, mostFor, screens, slid } from './window.ts';
+import { between, messagesInWindow, maxMessagesFor, screens, slideWindow } from './window.ts';
 
 const log: Log = {
   rows: Array.from({ length: 1000 }, (_, i) => ({ type: 'MessageSent', seq: 2 * i + 1, body: {} }) as Row),
@@ -18,18 +18,18 @@ test('on a screen of any height, a window comes to rest around what is in sight'
   for (const screenful of [5, 17, 48, 110]) {
     for (let top = 0; top + screenful <= 1000; top += 37) {
       // The index of the first message in sight.
-      let shown = inside(log, between(log, top, top + screenful - 1));
+      let shown = messagesInWindow(log, between(log, top, top + screenful - 1));
       for (let moves = 0; ; moves++) {
         const above = top - log.rows.indexOf(shown[0]!);
         const below = shown.length - above - screenful;
         expect(Math.min(above, below)).toBeGreaterThanOrEqual(0);
-        expect(shown.length).toBeLessThanOrEqual(mostFor(screenful));
+        expect(shown.length).toBeLessThanOrEqual(maxMessagesFor(screenful));
         expect(moves).toBeLessThan(20);
         const more = (way: 'before' | 'after', left: number) =>
-          left < screens * screenful ? slid(log, shown, way, mostFor(screenful)) : undefined;
+          left < screens * screenful ? slideWindow(log, shown, way, maxMessagesFor(screenful)) : undefined;
         const next = more('before', above) ?? more('after', below);
         if (!next) break;
-        shown = inside(log, next);
+        shown = messagesInWindow(log, next);
       }
     }
   }

@@ -11,10 +11,10 @@ export interface Window {
 export const step = 60;
 export const screens = 2;
 
-/** mostFor is how many messages the page holds if a screen has room for so many. With fewer, a tall screen would want more at both ends for ever. */
-export const mostFor = (screenful: number) => Math.max(240, step + (2 * screens + 3) * screenful);
+/** maxMessagesFor is how many messages the page holds if a screen has room for so many. With fewer, a tall screen would want more at both ends for ever. */
+export const maxMessagesFor = (screenful: number) => Math.max(240, step + (2 * screens + 3) * screenful);
 
-export const inside = (log: Log, { from, to }: Window) => messagesOf(log).filter((m) => m.seq >= from && m.seq <= to);
+export const messagesInWindow = (log: Log, { from, to }: Window) => messagesOf(log).filter((m) => m.seq >= from && m.seq <= to);
 
 /** lastOf is the window with so many of the newest messages. */
 export const lastOf = (rows: Message[], count: number): Window => ({ from: rows.at(-count)?.seq ?? 0, to: Infinity });
@@ -28,8 +28,8 @@ export function between(log: Log, first: number, last: number): Window {
   };
 }
 
-/** slid is the window with more on one side of the rows that are shown, and nothing if the log has no more there. */
-export function slid(log: Log, shown: Message[], way: 'before' | 'after', most: number): Window | undefined {
+/** slideWindow is the window with more on one side of the rows that are shown, and nothing if the log has no more there. */
+export function slideWindow(log: Log, shown: Message[], way: 'before' | 'after', most: number): Window | undefined {
   const rows = messagesOf(log);
   const [first, last] = [rows.indexOf(shown[0]!), rows.indexOf(shown.at(-1)!)];
   if (way === 'before' && first > 0)

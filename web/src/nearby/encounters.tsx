@@ -2,23 +2,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { ListEncountersResponse, MetPerson } from '../api/types.gen.ts';
 import { openDirect } from '../dialogs/direct.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { everyPage } from '../store/resource.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { fetchAllPages } from '../store/resource.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { hear, profiles } from '../store/sync.ts';
-import { onDevice, serverNow } from '../store/time.ts';
+import { onEvent, fetchProfiles } from '../store/sync.ts';
+import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { language, t } from '../i18n/all.ts';
-import { meetings } from './state.ts';
+import { encountersPurpose } from './state.ts';
 import { partOfDay } from './part-of-day.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** version is that of the consent for which the words below were written. */
 const version = 1;
@@ -28,30 +28,30 @@ const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
 
-const show = (no: Refused) => {
-  refusal.value = no.message;
+const show = (no: ApiError) => {
+  lastError.value = no.message;
 };
 
-export function Met() {
+export function Encounters() {
   const met = useMet();
   if (!met?.offered) return null;
   return (
     <section>
       <h2 class="head">
-        {say.met}
-        <span>{met.on && say.metSays}</span>
+        {strings.met}
+        <span>{met.on && strings.metSays}</span>
       </h2>
       {!met.on && (
         <p class="note small soft">
-          {say.metOff}{' '}
+          {strings.metOff}{' '}
           <button class="until" aria-haspopup="dialog" onClick={() => openSheet(Consent)}>
-            {say.metTurnOn}
+            {strings.metTurnOn}
           </button>
         </p>
       )}
-      {met.on && !met.people?.length && <p class="note small soft">{say.metNobody}</p>}
+      {met.on && !met.people?.length && <p class="note small soft">{strings.metNobody}</p>}
       {Boolean(met.people?.length) && (
-        <ul class="folk met" aria-label={say.met}>
+        <ul class="folk met" aria-label={strings.met}>
           {met.people!.map((p) => (
             <Row key={p.user_id} met={p} />
           ))}
@@ -66,36 +66,36 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
   const { day, time } = partOfDay(part, serverNow(), language.value);
   const forget = () =>
     confirm(
-      say.forget(name),
-      say.forgetSays,
-      say.forgetDo,
+      strings.forget(name),
+      strings.forgetSays,
+      strings.forgetDo,
       () => void call('Encounters.Forget', { user_id }).catch(show),
     );
   const act = () => void (both ? openDirect(user_id) : waved || call('Encounters.Wave', { user_id }).catch(show));
   return (
     <li>
       <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(user_id)}>
-        <PersonFace id={user_id} size={44} />
+        <PersonAvatar id={user_id} size={44} />
         <span class="grow">
           <span class="who">
             <b class="cut" dir="auto">
               {name}
             </b>
           </span>
-          <span class="small soft">{both ? say.bothWaved : say.metWhen[time](day)}</span>
+          <span class="small soft">{both ? strings.bothWaved : strings.metWhen[time](day)}</span>
         </span>
       </button>
       {/* It is one button, so that it keeps the focus. */}
       <button
         class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
         aria-disabled={waved && !both}
-        title={waved && !both ? say.wavedSays : undefined}
+        title={waved && !both ? strings.wavedSays : undefined}
         onClick={act}
       >
-        {both ? say.write : waved ? say.waved : say.wave}
+        {both ? strings.write : waved ? strings.waved : strings.wave}
         <span class="sr"> {name}</span>
       </button>
-      <button class="icon" aria-label={say.forget(name)} aria-haspopup="dialog" onClick={forget}>
+      <button class="icon" aria-label={strings.forget(name)} aria-haspopup="dialog" onClick={forget}>
         <Icon name="x" small />
       </button>
     </li>
@@ -105,12 +105,12 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
 function Consent() {
   const agree = () => {
     closeSheet();
-    post('Consents.Give', { purpose: meetings, version }).catch(() => {}); // The page shows the server's sentence.
+    enqueue('Consents.Give', { purpose: encountersPurpose, version }).catch(() => {}); // The page shows the server's sentence.
   };
   return (
-    <Sheet title={say.metAsk}>
+    <Sheet title={strings.metAsk}>
       <div class="pad scroll" tabIndex={0}>
-        {say.metAskSays.map((text, i) => (
+        {strings.metAskSays.map((text, i) => (
           <p key={text} class={i ? 'soft' : ''}>
             {text}
           </p>
@@ -121,7 +121,7 @@ function Consent() {
           {t.cancel}
         </button>
         <button class="button main" onClick={agree}>
-          {say.metAgree}
+          {strings.metAgree}
         </button>
       </footer>
     </Sheet>
@@ -130,11 +130,11 @@ function Consent() {
 
 async function list(): Promise<ListEncountersResponse> {
   let last: ListEncountersResponse = {};
-  const people = await everyPage(async (cursor) => {
+  const people = await fetchAllPages(async (cursor) => {
     last = await call('Encounters.List', { cursor });
     return { items: last.people ?? [], cursor: last.cursor };
   });
-  await profiles(people.map((p) => p.user_id!).filter((id) => !person(id).first_name));
+  await fetchProfiles(people.map((p) => p.user_id!).filter((id) => !person(id).first_name));
   return { ...last, people: [...people].sort((a, b) => b.part! - a.part!) };
 }
 
@@ -142,7 +142,7 @@ async function list(): Promise<ListEncountersResponse> {
 function useMet() {
   const met = useSignal<ListEncountersResponse | undefined>(undefined);
   useEffect(() => {
-    if (!open.value) {
+    if (!connected.value) {
       met.value = undefined;
       return;
     }
@@ -154,9 +154,9 @@ function useMet() {
     };
     const timer = setInterval(() => {
       if (!document.hidden) void ask();
-    }, onDevice(refreshEvery));
-    const stop = hear((event) => {
-      if (changesList.has(event.type)) paced(ask);
+    }, toDeviceDelay(refreshEvery));
+    const stop = onEvent((event) => {
+      if (changesList.has(event.type)) throttled(ask);
     });
     void ask();
     return () => {
@@ -164,6 +164,6 @@ function useMet() {
       clearInterval(timer);
       stop();
     };
-  }, [open.value]);
+  }, [connected.value]);
   return met.value;
 }

@@ -2,23 +2,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { Place } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Choice, Name } from '../ui/rows.tsx';
+import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { ahead, lasting, t } from '../i18n/all.ts';
+import { formatFutureTime, formatDuration, t } from '../i18n/all.ts';
 import { position } from './locate.ts';
-import { offered } from './state.ts';
-import { pointIn, pointInWords } from './spots.ts';
-import { say } from './strings.ts';
+import { nearbyEnabled } from './state.ts';
+import { parsePoint, formatPoint } from './spots.ts';
+import { strings } from './strings.ts';
 
-export function OnMap({
+export function GroupPlace({
   conversation: conversation_id,
   admin,
   joinable,
@@ -29,7 +29,7 @@ export function OnMap({
 }) {
   const known = useSignal<{ place?: Place; may: boolean } | undefined>(undefined);
   useEffect(() => {
-    if (!open.value) return;
+    if (!connected.value) return;
     const ask = () =>
       Promise.all([
         call('Places.Get', { conversation_id }),
@@ -45,21 +45,21 @@ export function OnMap({
         () => {},
       ); // The next connection asks again.
     void ask();
-    return hear((event) => {
-      if (event.type === 'PlaceChanged' && event.conversation === conversation_id) paced(ask);
+    return onEvent((event) => {
+      if (event.type === 'PlaceChanged' && event.conversation === conversation_id) throttled(ask);
     });
-  }, [conversation_id, admin, open.value]);
+  }, [conversation_id, admin, connected.value]);
   const { place, may } = known.value ?? {};
-  if (!place && !(may && offered.value)) return null;
+  if (!place && !(may && nearbyEnabled.value)) return null;
   const hint = place
-    ? say.onMapAt(pointInWords(place), place.until ? ahead(place.until) : '')
+    ? strings.onMapAt(formatPoint(place), place.until ? formatFutureTime(place.until) : '')
     : joinable
-      ? say.notOnMap
-      : say.openFirst;
+      ? strings.notOnMap
+      : strings.openFirst;
   if (!admin || !(place || joinable))
     return (
       <li>
-        <Name name={say.onMap} hint={hint} />
+        <RowLabel name={strings.onMap} hint={hint} />
       </li>
     );
   return (
@@ -67,9 +67,9 @@ export function OnMap({
       <button
         class="wide"
         aria-haspopup="dialog"
-        onClick={() => openSheet(() => <Putting conversation_id={conversation_id} place={place} />)}
+        onClick={() => openSheet(() => <PlaceEditor conversation_id={conversation_id} place={place} />)}
       >
-        <Name name={say.onMap} hint={hint} />
+        <RowLabel name={strings.onMap} hint={hint} />
         <span class="value">
           <Icon name="next" small />
         </span>
@@ -83,9 +83,9 @@ const day = 86_400;
 const times = [0, day, 7 * day, 30 * day];
 const asBefore = -1;
 
-function Putting({ conversation_id, place }: { conversation_id: number; place?: Place }) {
+function PlaceEditor({ conversation_id, place }: { conversation_id: number; place?: Place }) {
   const [typed, seconds, wrong, busy] = [
-    useSignal(place ? pointInWords(place) : ''),
+    useSignal(place ? formatPoint(place) : ''),
     useSignal(place?.until ? asBefore : 0),
     useSignal(''),
     useSignal(false),
@@ -94,16 +94,16 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
   const attempt = async (work: () => Promise<void>) => {
     if (busy.value) return;
     [busy.value, wrong.value] = [true, ''];
-    await work().catch((no: Refused | 'denied' | 'noFix' | 'noService') => {
-      wrong.value = no instanceof Refused ? (no.passing ? say.notSaved : no.message) : say.troubles[no];
+    await work().catch((no: ApiError | 'denied' | 'noFix' | 'noService') => {
+      wrong.value = no instanceof ApiError ? (no.passing ? strings.notSaved : no.message) : strings.troubles[no];
     });
     busy.value = false;
   };
   const save = (e: Event) => {
     e.preventDefault();
-    const point = pointIn(typed.value);
+    const point = parsePoint(typed.value);
     if (!point) {
-      wrong.value = say.noPoint;
+      wrong.value = strings.noPoint;
       return;
     }
     const until =
@@ -116,25 +116,25 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
   };
   const remove = () => {
     closeSheet();
-    post('Places.Remove', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
+    enqueue('Places.Remove', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
   };
   const among = [
-    ...(place?.until ? [[asBefore, say.until(ahead(place.until))] as const] : []),
-    ...times.map((s) => [s, s ? lasting(s) : say.untilRemoved] as const),
+    ...(place?.until ? [[asBefore, strings.until(formatFutureTime(place.until))] as const] : []),
+    ...times.map((s) => [s, s ? formatDuration(s) : strings.untilRemoved] as const),
   ];
   return (
-    <Sheet title={say.onMap}>
+    <Sheet title={strings.onMap}>
       <form class="form scroll" onSubmit={save}>
-        {say.putSays.map((text, i) => (
+        {strings.putSays.map((text, i) => (
           <p key={text} class={i ? 'small soft' : ''}>
             {text}
           </p>
         ))}
-        {group && <p class="small">{place ? say.pastIsHidden : say.hidesPast}</p>}
+        {group && <p class="small">{place ? strings.pastIsHidden : strings.hidesPast}</p>}
         <label class="field">
           <input
-            placeholder={say.point}
-            aria-label={say.point}
+            placeholder={strings.point}
+            aria-label={strings.point}
             autocomplete="off"
             value={typed.value}
             onInput={(e) => {
@@ -148,16 +148,16 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
           aria-disabled={busy.value}
           onClick={() =>
             void attempt(async () => {
-              typed.value = pointInWords(await position());
+              typed.value = formatPoint(await position());
             })
           }
         >
           <Icon name="pin" small />
-          {say.usePosition}
+          {strings.usePosition}
         </button>
         <ul class="rows">
-          <Choice
-            name={say.howLong}
+          <Select
+            name={strings.howLong}
             now={seconds.value}
             among={among}
             set={(s) => {
@@ -171,11 +171,11 @@ function Putting({ conversation_id, place }: { conversation_id: number; place?: 
         <footer class="ends">
           {place && (
             <button type="button" class="button" onClick={remove}>
-              {say.takeOff}
+              {strings.takeOff}
             </button>
           )}
           <button class="button main" aria-disabled={busy.value}>
-            {place ? t.save : say.putOnMap}
+            {place ? t.save : strings.putOnMap}
           </button>
         </footer>
       </form>

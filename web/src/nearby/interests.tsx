@@ -1,21 +1,21 @@
 // The person's interests, and whether people nearby are matched by them.
 
 import { useSignal } from '@preact/signals';
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { GetInterestsResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 import { t } from '../i18n/all.ts';
-import { tagsIn } from './tags.ts';
-import { say } from './strings.ts';
+import { parseTags } from './tags.ts';
+import { strings } from './strings.ts';
 
 /** consent has the version for which the words below were written. */
 const consent = { purpose: 'interests', version: 1 };
 const [maxTags, maxTagChars] = [20, 30]; // As on the server.
 
-const interests = mine<(GetInterestsResponse & { agreed: boolean }) | undefined>({
+const interests = userResource<(GetInterestsResponse & { agreed: boolean }) | undefined>({
   key: 'interests',
   first: undefined,
   events: ['InterestsChanged', 'ConsentGiven', 'ConsentWithdrawn'],
@@ -23,24 +23,24 @@ const interests = mine<(GetInterestsResponse & { agreed: boolean }) | undefined>
     const [own, { consents }] = await Promise.all([from('Interests.Get', {}), from('Consents.List', {})]);
     return { ...own, agreed: Boolean(consents?.some((c) => c.purpose === consent.purpose && c.given)) };
   },
-  after: (there, deed) =>
-    there && deed.method === 'Interests.Pause' ? { ...there, paused: deed.request.paused } : there,
+  after: (there, action) =>
+    there && action.method === 'Interests.Pause' ? { ...there, paused: action.request.paused } : there,
 });
 
 export function Interests() {
   const { tags, paused } = interests.value ?? {};
   return (
     <p class="folk">
-      <button class="one" aria-haspopup="dialog" disabled={!interests.value} onClick={() => openSheet(Editing)}>
+      <button class="one" aria-haspopup="dialog" disabled={!interests.value} onClick={() => openSheet(InterestsEditor)}>
         <span class="sign">
           <Icon name="star" />
         </span>
         <span class="grow">
           <span class="who">
-            <b class="cut">{say.yourInterests}</b>
+            <b class="cut">{strings.yourInterests}</b>
           </span>
           <span class="small soft cut" dir="auto">
-            {paused ? say.matchingOff : (tags?.join(', ') ?? say.noInterests)}
+            {paused ? strings.matchingOff : (tags?.join(', ') ?? strings.noInterests)}
           </span>
         </span>
       </button>
@@ -48,7 +48,7 @@ export function Interests() {
   );
 }
 
-function Editing() {
+function InterestsEditor() {
   const { tags = [], paused, agreed } = interests.value!;
   const [removed, typed, wrong, busy] = [
     useSignal<readonly string[]>([]),
@@ -57,7 +57,7 @@ function Editing() {
     useSignal(false),
   ];
   const kept = tags.filter((one) => !removed.value.includes(one)); // So what another device adds meanwhile is not lost.
-  const all = [...new Set([...kept, ...tagsIn(typed.value)])];
+  const all = [...new Set([...kept, ...parseTags(typed.value)])];
   const fit = all.length <= maxTags && all.every((one) => [...one].length <= maxTagChars);
   const agrees = !agreed && all.length > 0;
   const save = async (e: Event) => {
@@ -69,15 +69,15 @@ function Editing() {
       await call('Interests.Set', { tags: all });
       closeSheet();
     } catch (no) {
-      wrong.value = (no as Refused).passing ? say.notSaved : (no as Refused).message;
+      wrong.value = (no as ApiError).passing ? strings.notSaved : (no as ApiError).message;
     }
     busy.value = false;
   };
   const match = (on: boolean) => void interests.does('Interests.Pause', { paused: !on }).catch(() => {}); // The page shows the server's sentence.
   return (
-    <Sheet title={say.yourInterests}>
+    <Sheet title={strings.yourInterests}>
       <form class="form scroll interests" onSubmit={(e) => void save(e)}>
-        {say.interestsSay.map((text, i) => (
+        {strings.interestsSay.map((text, i) => (
           <p key={text} class={i ? 'small soft' : ''}>
             {text}
           </p>
@@ -89,7 +89,7 @@ function Editing() {
                 type="button"
                 key={one}
                 class="chip on"
-                aria-label={say.removeInterest(one)}
+                aria-label={strings.removeInterest(one)}
                 onClick={() => {
                   removed.value = [...removed.value, one];
                 }}
@@ -104,8 +104,8 @@ function Editing() {
         )}
         <label class="field">
           <input
-            placeholder={say.newInterests}
-            aria-label={say.newInterests}
+            placeholder={strings.newInterests}
+            aria-label={strings.newInterests}
             dir="auto"
             autocomplete="off"
             value={typed.value}
@@ -115,14 +115,14 @@ function Editing() {
           />
         </label>
         <p class="small wrong" role="alert">
-          {fit ? wrong.value : say.interestsFit(maxTags, maxTagChars)}
+          {fit ? wrong.value : strings.interestsFit(maxTags, maxTagChars)}
         </p>
         <ul class="rows">
-          <Switch name={say.matching} hint={say.matchingSays} on={!paused} set={match} />
+          <Switch name={strings.matching} hint={strings.matchingSays} on={!paused} set={match} />
         </ul>
         <footer class="ends">
           <button class="button main" disabled={!fit} aria-disabled={busy.value}>
-            {agrees ? say.agreeAndSave : t.save}
+            {agrees ? strings.agreeAndSave : t.save}
           </button>
         </footer>
       </form>

@@ -2,20 +2,20 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { NearbyPerson } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { Wait } from '../ui/skeleton.tsx';
+import { UserBadge } from '../ui/badge.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { hear, profiles } from '../store/sync.ts';
-import { onDevice } from '../store/time.ts';
-import { find, type Found } from './results.ts';
+import { onEvent, fetchProfiles } from '../store/sync.ts';
+import { toDeviceDelay } from '../store/time.ts';
+import { find, type NearbyResults } from './results.ts';
 import { nearby } from './state.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** So often the list is asked for while it is seen, in ms. */
 const refreshEvery = 60_000;
@@ -26,33 +26,33 @@ const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged
 export function List() {
   const pages = useSignal(1);
   const found = useFound(pages.value);
-  if (!open.value) return <p class="note small soft">{say.listOffline}</p>;
+  if (!connected.value) return <p class="note small soft">{strings.listOffline}</p>;
   if (!found)
     return (
       <ul class="folk">
-        <Wait />
+        <Skeleton />
       </ul>
     );
   if ('code' in found)
     return (
       <p class="note small wrong" role="alert">
-        {found.passing ? say.listLater : found.message}
+        {found.passing ? strings.listLater : found.message}
       </p>
     );
   if (!found.rings.length && !found.alike.length)
     return (
       <div class="nothing">
         <Icon name="people" />
-        <h2>{say.nobody}</h2>
-        <p class="small soft">{say.nobodySays}</p>
+        <h2>{strings.nobody}</h2>
+        <p class="small soft">{strings.nobodySays}</p>
       </div>
     );
   return (
     <>
       {found.alike.length > 0 && (
         <section>
-          <h2 class="head">{say.alike}</h2>
-          <ul class="folk" aria-label={say.alike}>
+          <h2 class="head">{strings.alike}</h2>
+          <ul class="folk" aria-label={strings.alike}>
             {found.alike.map((p) => (
               <Row key={p.user_id} id={p.user_id!} why={p} />
             ))}
@@ -61,8 +61,8 @@ export function List() {
       )}
       {found.rings.map(([km, people]) => (
         <section key={km}>
-          <h2 class="head">{say.within(km)}</h2>
-          <ul class="folk" aria-label={say.within(km)}>
+          <h2 class="head">{strings.within(km)}</h2>
+          <ul class="folk" aria-label={strings.within(km)}>
             {people.map((id) => (
               <Row key={id} id={id} />
             ))}
@@ -77,7 +77,7 @@ export function List() {
               pages.value++;
             }}
           >
-            {say.morePeople}
+            {strings.morePeople}
           </button>
         </p>
       )}
@@ -90,18 +90,18 @@ function Row({ id, why }: { id: string; why?: NearbyPerson }) {
   return (
     <li>
       <button class="one" aria-haspopup="dialog" onClick={() => void openPerson(id)}>
-        <PersonFace id={id} size={44} />
+        <PersonAvatar id={id} size={44} />
         <span class="grow">
           <span class="who">
             <b class="cut" dir="auto">
               {nameOf(p)}
             </b>
-            <Mark of={p} />
+            <UserBadge of={p} />
           </span>
           {why ? (
             <>
-              <span class="small soft cut">{say.within(why.within_km!)}</span>
-              <span class="small why">{say.bothLike(why.shared!)}</span>
+              <span class="small soft cut">{strings.within(why.within_km!)}</span>
+              <span class="small why">{strings.bothLike(why.shared!)}</span>
             </>
           ) : (
             p.bio && (
@@ -118,10 +118,10 @@ function Row({ id, why }: { id: string; why?: NearbyPerson }) {
 
 /** useFound keeps no list that it cannot renew: whoever is in it may have hidden. */
 function useFound(pages: number) {
-  const found = useSignal<Found | Refused | undefined>(undefined);
+  const found = useSignal<NearbyResults | ApiError | undefined>(undefined);
   const met = useRef(new Set<string>());
   useEffect(() => {
-    if (!open.value) {
+    if (!connected.value) {
       found.value = undefined;
       return;
     }
@@ -132,14 +132,14 @@ function useFound(pages: number) {
         found.value = undefined;
         return;
       }
-      const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: Refused) => no);
+      const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: ApiError) => no);
       const strangers =
         'code' in now
           ? []
           : [...now.alike.map((p) => p.user_id!), ...now.rings.flatMap(([, people]) => people)].filter(
               (id) => !met.current.has(id),
             );
-      await profiles(strangers); // Or their ids would stand there for a moment.
+      await fetchProfiles(strangers); // Or their ids would stand there for a moment.
       for (const id of strangers) met.current.add(id);
       if (turn === latest) found.value = now;
     };
@@ -150,9 +150,9 @@ function useFound(pages: number) {
     const shownAgain = () => {
       if (!document.hidden) again();
     };
-    const timer = setInterval(again, onDevice(refreshEvery));
-    const stop = hear((event) => {
-      if (changesList.has(event.type)) paced(ask);
+    const timer = setInterval(again, toDeviceDelay(refreshEvery));
+    const stop = onEvent((event) => {
+      if (changesList.has(event.type)) throttled(ask);
     });
     document.addEventListener('visibilitychange', shownAgain);
     void ask();
@@ -162,6 +162,6 @@ function useFound(pages: number) {
       stop();
       document.removeEventListener('visibilitychange', shownAgain);
     };
-  }, [pages, open.value, nearby.value?.area]);
+  }, [pages, connected.value, nearby.value?.area]);
   return found.value;
 }

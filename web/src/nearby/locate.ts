@@ -2,29 +2,29 @@
 // storage and nowhere else.
 
 import { signal } from '@preact/signals';
-import { open, Refused } from '../api/socket.ts';
-import { places } from '../store/persist.ts';
-import { fixes, nearby, recall, written, type Memory } from './state.ts';
+import { connected, ApiError } from '../api/socket.ts';
+import { savedPlaces } from '../store/persist.ts';
+import { fixes, nearby, loadLocalState, localStateVersion, type LocalState } from './state.ts';
 import type { Fix } from './stays.ts';
 
-function remember(more: Memory) {
-  places.put(JSON.stringify({ ...recall(), ...more }));
-  written.value++;
+function remember(more: LocalState) {
+  savedPlaces.put(JSON.stringify({ ...loadLocalState(), ...more }));
+  localStateVersion.value++;
 }
 
 /** A Failure is why there is no cell. `dropped`: it is no longer wanted, so there is nothing to say. `private`: the person is at a private place. */
 export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'private' | 'dropped';
 
-/** trouble is what has gone wrong last. The screen puts it into words. */
-export const trouble = signal<Failure | Refused | undefined>(undefined);
+/** locationError is what has gone wrong last. The screen puts it into words. */
+export const locationError = signal<Failure | ApiError | undefined>(undefined);
 
-export function complain(no: unknown) {
+export function setLocationError(no: unknown) {
   if (no !== 'dropped')
-    trouble.value = no instanceof Refused || typeof no === 'string' ? (no as Failure | Refused) : 'noFix';
+    locationError.value = no instanceof ApiError || typeof no === 'string' ? (no as Failure | ApiError) : 'noFix';
 }
 
-/** patience is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
-const patience = 20_000;
+/** fixTimeout is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
+const fixTimeout = 20_000;
 
 /**
  * locate returns the cell to say, unless it is no longer wanted when the fix comes. It throws a Failure.
@@ -33,11 +33,11 @@ const patience = 20_000;
 export async function locate(wanted: () => boolean): Promise<string> {
   const { fix, granted, rule } = await take(wanted);
   remember({ at: fix.at, granted, early: false });
-  if (rule.isPrivate(recall().private ?? [], fix)) {
+  if (rule.isPrivate(loadLocalState().private ?? [], fix)) {
     if (nearby.peek()?.area) hide();
     throw 'private';
   }
-  const [cell, stays] = rule.cellFor(recall().stays ?? {}, fix);
+  const [cell, stays] = rule.cellFor(loadLocalState().stays ?? {}, fix);
   remember({ stays });
   return cell;
 }
@@ -45,13 +45,13 @@ export async function locate(wanted: () => boolean): Promise<string> {
 /** markPrivate makes the place private at which the person is, and hides them. It throws a Failure. */
 export async function markPrivate(agreed: boolean) {
   const { fix, rule } = await take(() => true);
-  remember({ private: rule.withPrivate(recall().private ?? [], fix), early: !agreed });
+  remember({ private: rule.withPrivate(loadLocalState().private ?? [], fix), early: !agreed });
   if (nearby.peek()?.area) hide();
 }
 
 /** unmarkPrivate deletes the private place that was marked at a time. */
 export function unmarkPrivate(at: number) {
-  if (places.get()) remember({ private: recall().private?.filter((place) => place.at !== at) });
+  if (savedPlaces.get()) remember({ private: loadLocalState().private?.filter((place) => place.at !== at) });
 }
 
 /** take returns a fix that may be remembered, with the rule for it, which is loaded meanwhile. */
@@ -65,7 +65,7 @@ async function take(wanted: () => boolean) {
   ]);
   const granted = (await permission())?.state === 'granted';
   if (turn !== fixes.turn || !wanted()) throw 'dropped';
-  if (!open.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
+  if (!connected.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
   return { fix, granted, rule };
 }
 
@@ -79,7 +79,7 @@ const ask = () =>
       ({ coords }) =>
         resolve({ lat: coords.latitude, lng: coords.longitude, accuracy: coords.accuracy, at: Date.now() }),
       (error) => reject(error.code === error.PERMISSION_DENIED ? 'denied' : 'noFix'),
-      { timeout: patience },
+      { timeout: fixTimeout },
     );
   });
 
@@ -87,15 +87,15 @@ const ask = () =>
 export const permission = async () => navigator.permissions?.query({ name: 'geolocation' }).catch(() => undefined);
 
 /**
- * tell sends a cell once. It never uses the outbox: a request id would leave a hash on the server from which
+ * sendCell sends a cell once. It never uses the outbox: a request id would leave a hash on the server from which
  * the cell can be guessed, and a late request would say where the person was.
  */
-export async function tell(cell: string, send: () => Promise<unknown>) {
+export async function sendCell(cell: string, send: () => Promise<unknown>) {
   const { turn } = fixes;
   remember({ said: '' });
   try {
     await send();
-    if (turn === fixes.turn && places.get()) remember({ said: cell });
+    if (turn === fixes.turn && savedPlaces.get()) remember({ said: cell });
   } finally {
     nearby.refresh(); // No event says that a move waits.
   }
@@ -104,6 +104,6 @@ export async function tell(cell: string, send: () => Promise<unknown>) {
 /** hide does use the outbox: who is offline is hidden as soon as the server can be reached. */
 export function hide() {
   fixes.turn++;
-  trouble.value = undefined;
+  locationError.value = undefined;
   nearby.does('Nearby.Hide', {}).catch(() => {}); // The page shows the server's sentence.
 }

@@ -3,13 +3,13 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { distance, round, Ruler, useSize } from '../ui/map.tsx';
+import { formatDistance, roundDistance, ScaleBar, useSize } from '../ui/map.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/all.ts';
 import type { Outline, Outlines } from './outlines.ts';
-import { howMany, SpotFace, toSpot, type Around } from './places.tsx';
-import { keyOf, km, pins, type Box, type Point, type Spot } from './spots.ts';
-import { say } from './strings.ts';
+import { spotSubtitle, SpotAvatar, toSpot, type NearbyPlaces } from './places.tsx';
+import { keyOf, distanceKm, layoutPins, type Box, type Point, type Spot } from './spots.ts';
+import { strings } from './strings.ts';
 
 /** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
 const hexagon = (x: number, y: number): Outline =>
@@ -26,22 +26,22 @@ const longestRuler = 160;
 /** A wide map has room for one of the nearest places in so many px. It shows from so few to so many px for a km. */
 const fit = { px: 100, least: 3, most: 3000 };
 
-interface Drawn {
+interface MapProps {
   area: string;
   outlines?: Outlines;
   middle?: Point;
 }
 
 /** AreaMap is about the person's area or, if it is wide, about the places around them. */
-export function AreaMap({ area, around, wide }: { area?: string; around?: Around; wide?: boolean }) {
+export function AreaMap({ area, around, wide }: { area?: string; around?: NearbyPlaces; wide?: boolean }) {
   const box = useRef<HTMLElement>(null);
   const size = useSize(box);
-  const drawn = useSignal<Drawn | undefined>(undefined);
+  const drawn = useSignal<MapProps | undefined>(undefined);
   useEffect(() => {
     if (area)
       import('./outlines.ts').then(
         (m) => {
-          drawn.value = { area, outlines: m.outlines(area), middle: m.middleOf(area) };
+          drawn.value = { area, outlines: m.outlines(area), middle: m.centerOf(area) };
         },
         () => {
           drawn.value = { area };
@@ -53,14 +53,14 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Around
   const { outlines, middle } = here
     ? { outlines: undefined, middle: here }
     : area
-      ? (ready && drawn.value) || ({} as Drawn)
+      ? (ready && drawn.value) || ({} as MapProps)
       : { outlines: example, middle: undefined };
   const places = around?.found && 'places' in around.found ? around.found.places : [];
   return (
     <figure class={`ground${area || here ? '' : ' nowhere'}`} ref={box}>
       {outlines || middle
         ? size[1] > 0 && (
-            <Drawing
+            <MapScene
               key={wide}
               outlines={outlines}
               middle={middle}
@@ -85,27 +85,27 @@ interface Scene {
   town?: string;
 }
 
-function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
+function MapScene({ outlines, middle, places, size, wide, town }: Scene) {
   const zoom = useSignal(1);
   const room = Math.min(...size);
   const radiusKm = outlines ? Math.max(...outlines.own.map(([x, y]) => Math.hypot(x, y))) : 0.5;
   const close = Math.min(room * 0.24, 40 + room * 0.08) / radiusKm;
   const furthest =
     wide && middle
-      ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => km(middle, p) + (p.within ?? 0)))
+      ? Math.max(0, ...places.slice(0, Math.ceil(room / fit.px)).map((p) => distanceKm(middle, p) + (p.within ?? 0)))
       : 0;
   const perKm = Math.max(fit.least, Math.min(close, (room / 2 - 36) / furthest)) * zoom.value;
   const radius = outlines ? radiusKm * perKm : 8; // In px.
   const path = (outline: Outline) =>
     `M${outline.map((corner) => corner.map((far) => (far * perKm).toFixed(1))).join('L')}Z`;
-  const bar = round(perKm, longestRuler);
+  const bar = roundDistance(perKm, longestRuler);
   const [title, more] = !outlines
-    ? [town ?? say.youAreHere, say.onlyThisPage]
+    ? [town ?? strings.youAreHere, strings.onlyThisPage]
     : middle
-      ? [say.yourArea, say.thisMuch]
+      ? [strings.yourArea, strings.thisMuch]
       : wide
-        ? [say.noPlacesDrawn, say.noPlacesDrawnSays]
-        : [say.noArea, say.noAreaSays];
+        ? [strings.noPlacesDrawn, strings.noPlacesDrawnSays]
+        : [strings.noArea, strings.noAreaSays];
   const [right, bottom] = [size[0] / 2, size[1] / 2];
   const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
   const corners: Box[] = [
@@ -135,7 +135,7 @@ function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
               <path d={outlines.around.map(path).join('')} />
             </svg>
           </svg>
-          <svg class="area" role="img" aria-label={middle ? say.mapSays(distance(2 * radiusKm)) : title}>
+          <svg class="area" role="img" aria-label={middle ? strings.mapSays(formatDistance(2 * radiusKm)) : title}>
             <svg x="50%" y="50%">
               <path d={path(outlines.own)} />
             </svg>
@@ -156,7 +156,7 @@ function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
         {more}
       </figcaption>
       {middle &&
-        pins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(
+        layoutPins(places, middle, perKm, size, corners, legend ? undefined : [-120, -radius - 52, 120, -radius]).map(
           ({ place: p, x, y, named }) => (
             <a
               key={keyOf(p)}
@@ -165,7 +165,7 @@ function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
               title={p.name}
               style={{ '--x': `${x}px`, '--y': `${y}px` }}
             >
-              <SpotFace of={p} size={32} />
+              <SpotAvatar of={p} size={32} />
               {!named ? (
                 <span class="sr">{p.name}</span>
               ) : (
@@ -173,17 +173,17 @@ function Drawing({ outlines, middle, places, size, wide, town }: Scene) {
                   <span class="cut" dir="auto">
                     {p.name}
                   </span>{' '}
-                  <span class="cut tiny soft">{howMany(p)}</span>
+                  <span class="cut tiny soft">{spotSubtitle(p)}</span>
                 </span>
               )}
             </a>
           ),
         )}
-      {middle && <Ruler perKm={perKm} most={longestRuler} />}
+      {middle && <ScaleBar perKm={perKm} most={longestRuler} />}
       {middle && places.length > 0 && (
         <span class="zoom card">
-          {zooms(2, say.closer, 'plus')}
-          {zooms(0.5, say.further, 'minus')}
+          {zooms(2, strings.closer, 'plus')}
+          {zooms(0.5, strings.further, 'minus')}
         </span>
       )}
     </>

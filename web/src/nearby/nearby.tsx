@@ -2,24 +2,24 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import type { NearbyStateResponse } from '../api/types.gen.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../route.ts';
-import { onDevice, serverNow } from '../store/time.ts';
-import { ahead, language, lasting, t } from '../i18n/all.ts';
+import { toDeviceDelay, serverNow } from '../store/time.ts';
+import { formatFutureTime, language, formatDuration, t } from '../i18n/all.ts';
 import { Interests } from './interests.tsx';
 import { List } from './list.tsx';
-import { hide, trouble } from './locate.ts';
+import { hide, locationError } from './locate.ts';
 import { AreaMap } from './map.tsx';
-import { Met } from './encounters.tsx';
+import { Encounters } from './encounters.tsx';
 import './nearby.css';
 import { hiding, nearby } from './state.ts';
-import { PlaceList, Places, useAround } from './places.tsx';
-import { Private } from './private/private.tsx';
-import { busy, show, showAgain, showFor, troubleInWords } from './visibility.tsx';
-import { say } from './strings.ts';
+import { PlaceList, Places, useNearbyPlaces } from './places.tsx';
+import { PrivatePlaces } from './private/private.tsx';
+import { busy, show, showAgain, showFor, locationErrorMessage } from './visibility.tsx';
+import { strings } from './strings.ts';
 
 /** For so many minutes one can show oneself, as far as the server allows it. */
 const times = [30, 60, 180, 480, 1440];
@@ -31,13 +31,13 @@ export function Nearby() {
   const now = useNow();
   const state = nearby.value;
   // With a connection only the server says when the time is over, for this device's clock may be wrong.
-  const area = open.value || (state?.until ?? 0) > now ? state?.area : undefined;
+  const area = connected.value || (state?.until ?? 0) > now ? state?.area : undefined;
   const asked = route.value.at === 'nearby' && Boolean(route.value.places);
-  const around = useAround(area, asked);
+  const around = useNearbyPlaces(area, asked);
   const places = asked && around.offered;
   useEffect(
     () => () => {
-      trouble.value = undefined;
+      locationError.value = undefined;
     },
     [places],
   );
@@ -46,17 +46,17 @@ export function Nearby() {
       <section class="side" aria-label={t.nearby}>
         <header class="bar">
           <h1 class="grow">{t.nearby}</h1>
-          <a class="icon" href={toSettings('privacy')} aria-label={say.whoSees} title={say.whoSees}>
+          <a class="icon" href={toSettings('privacy')} aria-label={strings.whoSees} title={strings.whoSees}>
             <Icon name="settings" />
           </a>
         </header>
         {around.offered && (
           <nav class="tabs" aria-label={t.whatToShow}>
             <a href={toNearby} aria-current={places ? undefined : 'page'}>
-              {say.people}
+              {strings.people}
             </a>
             <a href={`${toNearby}/places`} aria-current={places ? 'page' : undefined}>
-              {say.places}
+              {strings.places}
             </a>
           </nav>
         )}
@@ -64,21 +64,21 @@ export function Nearby() {
           <div class="scroll">
             <Places around={around} shown={Boolean(area)} />
             <p class="note small wrong" role="alert">
-              {troubleInWords()}
+              {locationErrorMessage()}
             </p>
             <PlaceList around={around} shown={Boolean(area)} />
           </div>
         )}
         {state && !places && (
           <div class="scroll">
-            <Sharing state={state} shown={Boolean(area)} now={now} />
+            <VisibilityControls state={state} shown={Boolean(area)} now={now} />
             <p class="note small wrong" role="alert">
-              {troubleInWords()}
+              {locationErrorMessage()}
             </p>
-            <Private />
+            <PrivatePlaces />
             <Interests />
-            <Met />
-            {area ? <List /> : <Facts />}
+            <Encounters />
+            {area ? <List /> : <PrivacyFacts />}
           </div>
         )}
       </section>
@@ -95,31 +95,31 @@ function useNow() {
       () => {
         ticks.value++;
       },
-      onDevice(minute / 4),
+      toDeviceDelay(minute / 4),
     );
     return () => clearInterval(timer);
-  }, [onDevice(minute / 4)]);
+  }, [toDeviceDelay(minute / 4)]);
   void ticks.value;
   return serverNow();
 }
 
-/** Sharing has the same first button whether they are shown or not, so that it keeps the focus. */
-function Sharing({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
+/** VisibilityControls has the same first button whether they are shown or not, so that it keeps the focus. */
+function VisibilityControls({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
   const { max_minutes: most = usualTime, until = 0, next_at, here } = state;
   const usual = Math.min(usualTime, most);
   const waits = Boolean(busy.value) || hiding.value;
   const choose = (e: Event, name: (time: string) => string, act: (minutes: number) => void) =>
     openMenu(
       e,
-      say.howLong,
+      strings.howLong,
       [...times.filter((m) => m < most), most].map((m) => ({
         icon: 'clock',
-        name: name(lasting(m * 60)),
+        name: name(formatDuration(m * 60)),
         act: () => act(m),
       })),
     );
-  const title = shown ? say.shown : hiding.value ? say.hiding : say.hidden;
-  const hint = shown ? say.left(timeLeft(until - now)) : hiding.value ? say.hidingSays : say.hiddenSays;
+  const title = shown ? strings.shown : hiding.value ? strings.hiding : strings.hidden;
+  const hint = shown ? strings.left(timeLeft(until - now)) : hiding.value ? strings.hidingSays : strings.hiddenSays;
   return (
     <div class={`sharing${shown ? '' : ' off'}`}>
       <p>
@@ -132,25 +132,25 @@ function Sharing({ state, shown, now }: { state: NearbyStateResponse; shown: boo
         aria-disabled={!shown && waits}
         onClick={shown ? hide : () => void show(usual)}
       >
-        {shown ? say.hide : busy.value === 'fix' ? say.locating : say.showFor(lasting(usual * 60))}
+        {shown ? strings.hide : busy.value === 'fix' ? strings.locating : strings.showFor(formatDuration(usual * 60))}
       </button>
       {shown ? (
-        <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, say.fromNow, showFor)}>
-          {say.until(ahead(until))}
+        <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, strings.fromNow, showFor)}>
+          {strings.until(formatFutureTime(until))}
           <Icon name="down" small />
         </button>
       ) : (
-        <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, say.showFor, show)}>
-          {say.otherTime}
+        <button class="until" aria-haspopup="menu" onClick={(e) => choose(e, strings.showFor, show)}>
+          {strings.otherTime}
           <Icon name="down" small />
         </button>
       )}
       {shown && (
         <p class="small">
-          {!here ? say.elsewhere : next_at ? say.moved(ahead(next_at)) : say.neverOnMap}
+          {!here ? strings.elsewhere : next_at ? strings.moved(formatFutureTime(next_at)) : strings.neverOnMap}
           <button class="until" aria-disabled={waits} onClick={() => void showAgain()}>
             <Icon name="retry" small />
-            {busy.value === 'fix' ? say.locating : here ? say.updateArea : say.useThisDevice}
+            {busy.value === 'fix' ? strings.locating : here ? strings.updateArea : strings.useThisDevice}
           </button>
         </p>
       )}
@@ -168,12 +168,12 @@ function timeLeft(ms: number): string {
 
 const icons: IconName[] = ['nearby', 'eye', 'lock', 'clock'];
 
-/** Facts is what others can learn. */
-const Facts = () => (
+/** PrivacyFacts is what others can learn. */
+const PrivacyFacts = () => (
   <>
-    <h2 class="head">{say.ifShown}</h2>
+    <h2 class="head">{strings.ifShown}</h2>
     <ul class="facts">
-      {say.facts.map(([what, more], i) => (
+      {strings.facts.map(([what, more], i) => (
         <li key={what}>
           <Icon name={icons[i]!} />
           <p>

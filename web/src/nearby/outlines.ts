@@ -1,7 +1,7 @@
 // What the page needs of the grid: the outlines of an area and of the cells around it, and the districts around a point.
 
 import { cellToBoundary, cellToLatLng, gridDisk, latLngToCell } from 'h3-js';
-import { seenFrom, type Point } from './spots.ts';
+import { offsetKm, type Point } from './spots.ts';
 
 /** An Outline has its corners in km: to the east and to the south of the middle. */
 export type Outline = readonly (readonly [x: number, y: number])[];
@@ -17,11 +17,11 @@ const coarsest = 5;
 
 const point = ([latitude, longitude]: number[]): Point => ({ latitude, longitude });
 
-export const middleOf = (area: string) => point(cellToLatLng(area));
+export const centerOf = (area: string) => point(cellToLatLng(area));
 
 export function outlines(area: string): Outlines {
-  const middle = middleOf(area);
-  const outline = (cell: string): Outline => cellToBoundary(cell).map((corner) => seenFrom(middle, point(corner)));
+  const middle = centerOf(area);
+  const outline = (cell: string): Outline => cellToBoundary(cell).map((corner) => offsetKm(middle, point(corner)));
   return { own: outline(area), around: gridDisk(area, rings).map(outline) };
 }
 

@@ -2,158 +2,158 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { call, open, Refused } from '../api/socket.ts';
+import { call, connected, ApiError } from '../api/socket.ts';
 import type { DiscoverResponse } from '../api/types.gen.ts';
-import { Face } from '../ui/avatar.tsx';
-import { distance } from '../ui/map.tsx';
+import { Avatar } from '../ui/avatar.tsx';
+import { formatDistance } from '../ui/map.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Wait } from '../ui/skeleton.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
 import { toChat, toTribe } from '../route.ts';
-import { refusal } from '../store/outbox.ts';
-import { ahead, t } from '../i18n/all.ts';
-import { complain, position, trouble } from './locate.ts';
-import { gather, joined, keyOf, km, listed, type Point, type Spot, type Spots } from './spots.ts';
-import { say } from './strings.ts';
+import { lastError } from '../store/outbox.ts';
+import { formatFutureTime, t } from '../i18n/all.ts';
+import { setLocationError, position, locationError } from './locate.ts';
+import { fetchPlaces, mergeSpots, keyOf, distanceKm, fetchListings, type Point, type Spot, type Spots } from './spots.ts';
+import { strings } from './strings.ts';
 
 /** here is where the browser was when the person last asked for places near them, or the town that they have chosen. It is stored nowhere. */
-const here = signal<Around['here']>(undefined);
+const here = signal<NearbyPlaces['here']>(undefined);
 const pages = signal(1);
 
-/** Around is what the list and the map show. */
-export interface Around {
+/** NearbyPlaces is what the list and the map show. */
+export interface NearbyPlaces {
   offered: boolean;
   here?: Point & { name?: string };
-  found?: (Spots & { from: Point; partial: boolean }) | Refused;
+  found?: (Spots & { from: Point; partial: boolean }) | ApiError;
 }
 
-/** useAround looks around the person's position if they have asked for that, or else around the area in which they are shown. */
-export function useAround(area: string | undefined, wide: boolean): Around {
+/** useNearbyPlaces looks around the person's position if they have asked for that, or else around the area in which they are shown. */
+export function useNearbyPlaces(area: string | undefined, wide: boolean): NearbyPlaces {
   const offered = useSignal(false);
-  const found = useSignal<Around['found']>(undefined);
+  const found = useSignal<NearbyPlaces['found']>(undefined);
   useEffect(() => {
-    if (open.value)
+    if (connected.value)
       call('Places.Own', {}).then(
         () => {
           offered.value = true;
         },
-        (no: Refused) => {
+        (no: ApiError) => {
           if (!no.passing) offered.value = false;
         },
       );
-  }, [open.value]);
+  }, [connected.value]);
   const origin = here.value ?? area;
   useEffect(() => {
     found.value = undefined;
   }, [origin]);
   const known = useMemo(() => new Map<string, DiscoverResponse>(), [origin, wide]); // The server allows only 30 searches a minute.
   useEffect(() => {
-    if (!origin || !offered.value || !open.value) return;
+    if (!origin || !offered.value || !connected.value) return;
     let wanted = true;
     const look = async () => {
       const grid = await import('./outlines.ts').catch(() => {
-        throw new Refused('not_found', t.notLoaded);
+        throw new ApiError('not_found', t.notLoaded);
       });
-      const from = typeof origin === 'string' ? grid.middleOf(origin) : origin;
+      const from = typeof origin === 'string' ? grid.centerOf(origin) : origin;
       let partial = false;
       const directory = (kind: 'TRIBE' | 'MEETUP') =>
-        listed(pages.value, grid.middleOf, async (cursor) => {
+        fetchListings(pages.value, grid.centerOf, async (cursor) => {
           const page =
             known.get(kind + cursor) ??
-            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch((no: Refused) => {
+            (await call('Discovery.Find', { kind, district: grid.districtOf(from), cursor }).catch((no: ApiError) => {
               partial ||= no.passing || no.code === 'exhausted';
             }));
           if (page) known.set(kind + cursor, page);
           return page ?? {}; // The server may have no directory.
         });
-      const places = gather(from, grid.districts(from), pages.value, (district, cursor) =>
+      const places = fetchPlaces(from, grid.districts(from), pages.value, (district, cursor) =>
         call('Places.Around', { district, cursor }),
       );
-      const all = joined(from, await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]));
+      const all = mergeSpots(from, await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]));
       return { from, ...all, partial };
     };
     void look()
-      .catch((no: Refused) => no)
+      .catch((no: ApiError) => no)
       .then((now) => {
         if (wanted) found.value = now;
       });
     return () => {
       wanted = false;
     };
-  }, [origin, offered.value, open.value, pages.value, wide]);
+  }, [origin, offered.value, connected.value, pages.value, wide]);
   return { offered: offered.value, here: here.value, found: origin ? found.value : undefined };
 }
 
-export function Places({ around, shown }: { around: Around; shown: boolean }) {
+export function Places({ around, shown }: { around: NearbyPlaces; shown: boolean }) {
   const locating = useSignal(false);
   const locate = async () => {
     if (locating.value) return;
-    [locating.value, trouble.value] = [true, undefined];
+    [locating.value, locationError.value] = [true, undefined];
     await position().then((point) => {
       [here.value, pages.value] = [point, 1];
-    }, complain);
+    }, setLocationError);
     locating.value = false;
   };
   const choose = () =>
     import('../towns/picker.tsx').then(
       (m) =>
         m.choosePlace((town) => {
-          [here.value, pages.value, trouble.value] = [town, 1, undefined];
+          [here.value, pages.value, locationError.value] = [town, 1, undefined];
         }),
       () => {
-        refusal.value = t.notLoaded;
+        lastError.value = t.notLoaded;
       },
     );
   const known = around.here || shown;
   return (
     <div class="sharing off">
       <p>
-        <b>{around.here ? (around.here.name ?? say.fromHere) : shown ? say.fromArea : say.placesNearYou}</b>
+        <b>{around.here ? (around.here.name ?? strings.fromHere) : shown ? strings.fromArea : strings.placesNearYou}</b>
         <br />
-        <span class="small">{say.onlyDistrict}</span>
+        <span class="small">{strings.onlyDistrict}</span>
       </p>
       <button class={known ? 'until' : 'button main'} aria-disabled={locating.value} onClick={() => void locate()}>
         {known && <Icon name="retry" small />}
-        {locating.value ? say.findingYou : known ? say.usePosition : say.findPlaces}
+        {locating.value ? strings.findingYou : known ? strings.usePosition : strings.findPlaces}
       </button>
       <button class="until" aria-haspopup="dialog" onClick={() => void choose()}>
         <Icon name="search" small />
-        {say.elsewhereOnMap}
+        {strings.elsewhereOnMap}
       </button>
     </div>
   );
 }
 
-export function PlaceList({ around: { found, here: point }, shown }: { around: Around; shown: boolean }) {
-  if (!point && !shown) return <p class="note small soft">{say.placesAre}</p>;
+export function PlaceList({ around: { found, here: point }, shown }: { around: NearbyPlaces; shown: boolean }) {
+  if (!point && !shown) return <p class="note small soft">{strings.placesAre}</p>;
   if (!found)
-    return open.value ? (
+    return connected.value ? (
       <ul class="folk">
-        <Wait />
+        <Skeleton />
       </ul>
     ) : (
-      <p class="note small soft">{say.listOffline}</p>
+      <p class="note small soft">{strings.listOffline}</p>
     );
   if ('code' in found)
     return (
       <p class="note small wrong" role="alert">
-        {found.passing ? say.placesLater : found.message}
+        {found.passing ? strings.placesLater : found.message}
       </p>
     );
   if (!found.places.length && !found.more && !found.partial)
     return (
       <div class="nothing">
         <Icon name="pin" />
-        <h2>{say.noPlaces}</h2>
-        <p class="small soft">{say.placesAre}</p>
+        <h2>{strings.noPlaces}</h2>
+        <p class="small soft">{strings.placesAre}</p>
       </div>
     );
   return (
     <>
-      <ul class="folk" aria-label={say.places}>
+      <ul class="folk" aria-label={strings.places}>
         {found.places.map((p) => (
           <li key={keyOf(p)}>
             <a class="one" href={toSpot(p)}>
-              <SpotFace of={p} size={44} />
+              <SpotAvatar of={p} size={44} />
               <span class="grow">
                 <span class="who">
                   <b class="cut" dir="auto">
@@ -161,7 +161,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
                   </b>
                 </span>
                 <span class="small soft cut">
-                  {[howFar(found.from, p), howMany(p), p.until && say.until(ahead(p.until))]
+                  {[howFar(found.from, p), spotSubtitle(p), p.until && strings.until(formatFutureTime(p.until))]
                     .filter(Boolean)
                     .join(' · ')}
                 </span>
@@ -172,7 +172,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
       </ul>
       {found.partial && (
         <p class="note small soft" role="status">
-          {say.tribesLater}
+          {strings.tribesLater}
         </p>
       )}
       {found.more && (
@@ -183,7 +183,7 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
               pages.value++;
             }}
           >
-            {say.morePlaces}
+            {strings.morePlaces}
           </button>
         </p>
       )}
@@ -194,19 +194,19 @@ export function PlaceList({ around: { found, here: point }, shown }: { around: A
 export const toSpot = ({ conversation_id = 0, type, seq }: Spot) =>
   type !== 'TRIBE' ? toChat(conversation_id) : seq ? toTribe(conversation_id, seq) : toTribe(conversation_id);
 
-export const SpotFace = ({ of: p, size }: { of: Spot; size: number }) =>
+export const SpotAvatar = ({ of: p, size }: { of: Spot; size: number }) =>
   p.seq ? (
     <span class="sign">
       <Icon name="event" />
     </span>
   ) : (
-    <Face id={p.conversation_id!} name={p.name ?? ''} size={size} shape={p.type === 'TRIBE' ? 'tribe' : 'group'} />
+    <Avatar id={p.conversation_id!} name={p.name ?? ''} size={size} shape={p.type === 'TRIBE' ? 'tribe' : 'group'} />
   );
 
 /** howFar is the most that it can be, for what has only an area. */
 const howFar = (from: Point, p: Spot) =>
-  p.within ? say.atMost(distance(Math.ceil(km(from, p) + p.within))) : distance(Math.max(0.01, km(from, p)));
+  p.within ? strings.atMost(formatDistance(Math.ceil(distanceKm(from, p) + p.within))) : formatDistance(Math.max(0.01, distanceKm(from, p)));
 
-/** howMany says when, for an event. */
-export const howMany = ({ type, members = 0, starts_at }: Spot) =>
-  starts_at ? ahead(starts_at) : type === 'CHANNEL' ? t.subscribers(members) : t.members(members);
+/** spotSubtitle says when, for an event. */
+export const spotSubtitle = ({ type, members = 0, starts_at }: Spot) =>
+  starts_at ? formatFutureTime(starts_at) : type === 'CHANNEL' ? t.subscribers(members) : t.members(members);

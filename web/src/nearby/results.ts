@@ -2,14 +2,14 @@
 
 import type { FindNearbyResponse, NearbyPerson } from '../api/types.gen.ts';
 
-export interface Found {
+export interface NearbyResults {
   alike: readonly NearbyPerson[]; // Who shares interests with the person, in the server's order. They are in no ring.
   rings: readonly (readonly [km: number, people: readonly string[]])[]; // The nearest first.
   more: boolean;
 }
 
 /** find asks for so many pages from the first on. People come and go between two pages, so somebody may be in both. */
-export async function find(pages: number, ask: (cursor: string) => Promise<FindNearbyResponse>): Promise<Found> {
+export async function find(pages: number, ask: (cursor: string) => Promise<FindNearbyResponse>): Promise<NearbyResults> {
   const people = new Map<string, NearbyPerson>();
   let cursor = '';
   do {

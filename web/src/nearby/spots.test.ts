@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { gather, km, listed, pins, pointIn } from './spots.ts';
+import { fetchPlaces, distanceKm, fetchListings, layoutPins, parsePoint } from './spots.ts';
 
 const at = (conversation_id: number, latitude: number, longitude: number, members = 1) => ({
   conversation_id,
@@ -15,7 +15,7 @@ test('places of all districts are listed once, the nearest first, also across th
     2: { places: [at(3, -16.8, -179.99)] },
   };
   const ids = async (n: number) => {
-    const { places, more } = await gather(
+    const { places, more } = await fetchPlaces(
       { latitude: -16.8, longitude: 179.99 },
       [1, 2],
       n,
@@ -28,20 +28,20 @@ test('places of all districts are listed once, the nearest first, also across th
 });
 
 test('distances are right at a pole, and where the server leaves out a zero', () => {
-  expect(km({ latitude: 89.95, longitude: 10 }, { latitude: 89.95, longitude: -170 })).toBeCloseTo(11.12, 1);
-  expect(km({ latitude: 51.5 }, { latitude: 51.6 })).toBeCloseTo(11.12, 1);
+  expect(distanceKm({ latitude: 89.95, longitude: 10 }, { latitude: 89.95, longitude: -170 })).toBeCloseTo(11.12, 1);
+  expect(distanceKm({ latitude: 51.5 }, { latitude: 51.6 })).toBeCloseTo(11.12, 1);
 });
 
 test('a point is read as maps copy it, and half of one is not', () => {
   for (const text of ['-48.86, 2.3', ' -48.86,2.3 ', '−48.86 2.3', '-48,86, 2,3', '-48,86 2,3', '-48.86，2.3'])
-    expect(pointIn(text), text).toEqual({ latitude: -48.86, longitude: 2.3 });
+    expect(parsePoint(text), text).toEqual({ latitude: -48.86, longitude: 2.3 });
   for (const text of ['', '48.86', '48,86', '91, 2', '48, 181', '0, 0', 'NaN, 2', '48.8, 2.3, 5'])
-    expect(pointIn(text), text).toBeUndefined();
+    expect(parsePoint(text), text).toBeUndefined();
 });
 
 test('of two pins on one spot the larger is drawn, none is drawn outside, and a name covers no pin', () => {
   const places = [at(1, 0.01, 0), at(2, 0.0101, 0, 9), at(3, 0.01, 0.006), at(4, 1, 0)];
-  expect(pins(places, {}, 100, [800, 600], []).map((p) => [p.place.conversation_id, p.x, p.y, p.named])).toEqual([
+  expect(layoutPins(places, {}, 100, [800, 600], []).map((p) => [p.place.conversation_id, p.x, p.y, p.named])).toEqual([
     [2, 0, -112, false],
     [3, 67, -111, true],
   ]);
@@ -54,13 +54,13 @@ test('tribes and events of one area step aside within it', async () => {
     { conversation_id: 1, seq: 2, area },
     { conversation_id: 3 },
   ];
-  const { places } = await listed(
+  const { places } = await fetchListings(
     1,
     () => ({ latitude: 0.001 }),
     async () => ({ found }),
   );
   const drawn = (perKm: number) =>
-    pins(places, { latitude: 0.001 }, perKm, [800, 600], []).map((p) => [p.place.seq ?? 0, Math.abs(p.y)]);
+    layoutPins(places, { latitude: 0.001 }, perKm, [800, 600], []).map((p) => [p.place.seq ?? 0, Math.abs(p.y)]);
   expect([drawn(20), drawn(5)]).toEqual([
     [
       [0, 0],

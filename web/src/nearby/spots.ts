@@ -1,7 +1,7 @@
 // Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
 
 import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
-import { metres, offset, type Point } from '../ui/geo.ts';
+import { distanceMetres, offset, type Point } from '../ui/geo.ts';
 
 export type { Point };
 
@@ -19,8 +19,8 @@ export interface Spots {
   more: boolean;
 }
 
-/** gather asks for so many pages of each district. A place that moves or grows meanwhile may be in two. */
-export async function gather(
+/** fetchPlaces asks for so many pages of each district. A place that moves or grows meanwhile may be in two. */
+export async function fetchPlaces(
   from: Point,
   districts: readonly number[],
   pages: number,
@@ -38,14 +38,14 @@ export async function gather(
       return cursor;
     }),
   );
-  return joined(from, [{ places: [...found.values()], more: cursors.some(Boolean) }]);
+  return mergeSpots(from, [{ places: [...found.values()], more: cursors.some(Boolean) }]);
 }
 
 /** So many km are between the middle of an area and its edge, by its resolution. */
 const radii: Record<string, number> = { 6: 3.2, 8: 0.45 };
 
-/** listed asks for so many pages of tribes or of events. */
-export async function listed(
+/** fetchListings asks for so many pages of tribes or of events. */
+export async function fetchListings(
   pages: number,
   middleOf: (area: string) => Point,
   ask: (cursor: string) => Promise<DiscoverResponse>,
@@ -76,23 +76,23 @@ export async function listed(
   return { places, more: Boolean(cursor) };
 }
 
-/** joined has each spot of some lists once. */
-export function joined(from: Point, all: readonly Spots[]): Spots {
+/** mergeSpots has each spot of some lists once. */
+export function mergeSpots(from: Point, all: readonly Spots[]): Spots {
   const places = [...new Map(all.flatMap((some) => some.places).map((p) => [keyOf(p), p])).values()];
   places.sort(
     (a, b) =>
-      km(from, a) - km(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!,
+      distanceKm(from, a) - distanceKm(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!,
   );
   return { places, more: all.some((some) => some.more) };
 }
 
-/** seenFrom returns km to the east and to the south of a point. */
-export const seenFrom = (middle: Point, p: Point) => offset(middle, p).map((m) => m / 1000) as [x: number, y: number];
+/** offsetKm returns km to the east and to the south of a point. */
+export const offsetKm = (middle: Point, p: Point) => offset(middle, p).map((m) => m / 1000) as [x: number, y: number];
 
-export const km = (from: Point, to: Point) => metres(from, to) / 1000;
+export const distanceKm = (from: Point, to: Point) => distanceMetres(from, to) / 1000;
 
-/** pointIn reads "48.861, 2.336" as maps copy it, also with decimal commas. */
-export function pointIn(text: string): Required<Point> | undefined {
+/** parsePoint reads "48.861, 2.336" as maps copy it, also with decimal commas. */
+export function parsePoint(text: string): Required<Point> | undefined {
   const numbers = /^(-?\d+(?:\.\d+)?)\s*[,;\s]\s*(-?\d+(?:\.\d+)?)$|^(-?\d+,\d+)\s*[,;]?\s+(-?\d+,\d+)$/.exec(
     text.normalize('NFKC').replaceAll('−', '-').trim(),
   );
@@ -107,7 +107,7 @@ export function pointIn(text: string): Required<Point> | undefined {
     : undefined;
 }
 
-export const pointInWords = ({ latitude = 0, longitude = 0 }: Point) =>
+export const formatPoint = ({ latitude = 0, longitude = 0 }: Point) =>
   [latitude, longitude].map((n) => Number(n.toFixed(5))).join(', ');
 
 /** A Box is on the map, in px from its middle. */
@@ -128,10 +128,10 @@ const aside = [0, 1, -1, 2, -2]
   .sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
 
 /**
- * pins lays places out so that none covers another: exact ones first, and then the larger ones. Those of one area step aside within it.
+ * layoutPins lays places out so that none covers another: exact ones first, and then the larger ones. Those of one area step aside within it.
  * Nothing is in the corners, and no name in the caption.
  */
-export function pins(
+export function layoutPins(
   places: readonly Spot[],
   middle: Point,
   perKm: number,
@@ -152,7 +152,7 @@ export function pins(
   const shown = [...places]
     .sort((a, b) => (a.within ?? 0) - (b.within ?? 0) || (b.members ?? 0) - (a.members ?? 0))
     .flatMap((place) => {
-      const [x, y] = seenFrom(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
+      const [x, y] = offsetKm(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
       const free = aside.find(
         ([dx, dy]) =>
           Math.hypot(dx, dy) <= (place.within ?? 0) * perKm && take([x + dx - r, y + dy - r, x + dx + r, y + dy + r]),

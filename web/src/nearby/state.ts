@@ -1,18 +1,18 @@
 // Whether the person is shown to people nearby. Only this file of the folder is in the first load.
 
 import { computed, effect, signal } from '@preact/signals';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { NearbyStateResponse } from '../api/types.gen.ts';
-import { places } from '../store/persist.ts';
-import { mine } from '../store/resource.ts';
-import { outbox, type Sending } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
+import { savedPlaces } from '../store/persist.ts';
+import { userResource } from '../store/resource.ts';
+import { outbox, type OutboxItem } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
 import type { Fix, Stays } from './stays.ts';
 
 /** purpose is the name of the consent. */
 export const purpose = 'nearby';
-/** meetings is that of the consent to encounters. */
-export const meetings = 'encounters';
+/** encountersPurpose is that of the consent to encounters. */
+export const encountersPurpose = 'encounters';
 
 /** fresh has the states that were asked for since anything has last happened that can hide the person. Older ones may be over. */
 const fresh = signal(new WeakSet<object>());
@@ -20,11 +20,11 @@ const doubt = () => {
   fresh.value = new WeakSet();
 };
 effect(() => {
-  if (!open.value) doubt();
+  if (!connected.value) doubt();
 });
 
 const events = ['NearbyChanged', 'ConsentWithdrawn', 'AgeChanged'] as const;
-hear((event) => {
+onEvent((event) => {
   if (events.some((type) => type === event.type)) doubt();
 }); // This comes before `mine`, which then asks again.
 
@@ -32,7 +32,7 @@ hear((event) => {
 export const hiding = computed(() => outbox.value.some(ends));
 
 /** nearby is undefined until it is known. */
-export const nearby = mine<NearbyStateResponse | undefined>({
+export const nearby = userResource<NearbyStateResponse | undefined>({
   key: 'nearby',
   first: undefined,
   events,
@@ -42,18 +42,18 @@ export const nearby = mine<NearbyStateResponse | undefined>({
     since?.add(state);
     return state;
   },
-  after: (there, deed) => (ends(deed) ? { offered: there?.offered, max_minutes: there?.max_minutes } : there),
+  after: (there, action) => (ends(action) ? { offered: there?.offered, max_minutes: there?.max_minutes } : there),
 });
 
-type Done = Pick<Sending, 'method' | 'request'>;
-function withdraws({ method, request }: Done) {
+type Action = Pick<OutboxItem, 'method' | 'request'>;
+function withdraws({ method, request }: Action) {
   return method === 'Consents.Withdraw' && (request as { purpose?: string }).purpose === purpose;
 }
-function ends(deed: Done) {
-  return deed.method === 'Nearby.Hide' || withdraws(deed);
+function ends(action: Action) {
+  return action.method === 'Nearby.Hide' || withdraws(action);
 }
 
-export const offered = computed(() => Boolean(nearby.value?.offered));
+export const nearbyEnabled = computed(() => Boolean(nearby.value?.offered));
 
 // When it has answered, the state from before would say again that they are shown.
 effect(() => {
@@ -63,7 +63,7 @@ effect(() => {
 });
 
 /** reporting says that this device says where they are. Only then is the browser asked without a press. */
-export const reporting = computed(() => Boolean(open.value && nearby.value?.here && fresh.value.has(nearby.value)));
+export const reporting = computed(() => Boolean(connected.value && nearby.value?.here && fresh.value.has(nearby.value)));
 
 effect(() => {
   if (reporting.value) import('./tracking.ts').catch(() => {});
@@ -72,8 +72,8 @@ effect(() => {
 /** turn grows when a fix that is on its way must no longer be used. */
 export const fixes = { turn: 0 };
 
-/** Memory is what all tabs of a person know together. */
-export interface Memory {
+/** LocalState is what all tabs of a person know together. */
+export interface LocalState {
   stays?: Stays;
   private?: readonly Fix[]; // Where they are never shown.
   early?: boolean; // There are only private places, from before the consent. That it is missing does not mean that it was withdrawn.
@@ -82,29 +82,29 @@ export interface Memory {
   granted?: boolean; // The browser gave the last fix without having to ask.
 }
 
-export function recall(): Memory {
+export function loadLocalState(): LocalState {
   try {
-    return JSON.parse(places.get() ?? '{}') as Memory;
+    return JSON.parse(savedPlaces.get() ?? '{}') as LocalState;
   } catch {
     return {};
   } // What is damaged is forgotten.
 }
 
-/** written grows when the memory has changed. */
-export const written = signal(0);
+/** localStateVersion grows when the memory has changed. */
+export const localStateVersion = signal(0);
 
 function forgetPlaces() {
   fixes.turn++;
-  places.put(undefined);
-  written.value = written.peek() + 1;
+  savedPlaces.put(undefined);
+  localStateVersion.value = localStateVersion.peek() + 1;
 }
 
 effect(() => {
   if (outbox.value.some(withdraws)) forgetPlaces();
 });
-hear((event) => {
+onEvent((event) => {
   if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose) forgetPlaces();
-  if (event.type === 'Connected' && places.get() && !recall().early) {
+  if (event.type === 'Connected' && savedPlaces.get() && !loadLocalState().early) {
     // It may have been withdrawn while this page was closed.
     call('Consents.List', {}).then(
       ({ consents }) => {

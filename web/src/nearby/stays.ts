@@ -41,8 +41,8 @@ const sameVisit = 3_600_000;
 const leastStay = 5 * 60_000;
 /** maxStays bounds the places. Those that were not seen for longest go first. */
 const maxStays = 200;
-/** stayLife is how long a place is remembered without a visit, in ms. */
-const stayLife = 90 * 86_400_000;
+/** stayTtl is how long a place is remembered without a visit, in ms. */
+const stayTtl = 90 * 86_400_000;
 
 /** sameMark is the distance in metres within which a second private place would add nothing. */
 const sameMark = 50;
@@ -54,7 +54,7 @@ const insideMetres: Record<number, number> = { 6: 2500, 7: 950, 8: 350 };
 export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   let res = finest;
   while (res > coarsest && fix.accuracy > insideMetres[res]!) res--;
-  const known = (stays.known ?? []).filter((k) => fix.at - k.at <= stayLife);
+  const known = (stays.known ?? []).filter((k) => fix.at - k.at <= stayTtl);
   const last = known.at(-1);
   const still = last && Math.abs(fix.at - last.at) <= sameVisit ? last : undefined;
   const place = placeOf(known, still, fix);

@@ -1,6 +1,6 @@
 // The words of the screen Nearby. They are loaded with it, in the language of the page.
 
-import { wordsFrom } from '../i18n/load.ts';
-import type { Words } from './i18n/en.ts';
+import { loadStrings } from '../i18n/load.ts';
+import type { Strings } from './i18n/en.ts';
 
-export const say = await wordsFrom<Words>((next) => import(`./i18n/${next}.ts`));
+export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));

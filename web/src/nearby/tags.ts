@@ -1,5 +1,5 @@
-/** tagsIn splits what somebody has typed: at commas and semicolons, and where a word begins with #. "C#" stays whole. */
-export const tagsIn = (typed: string): string[] =>
+/** parseTags splits what somebody has typed: at commas and semicolons, and where a word begins with #. "C#" stays whole. */
+export const parseTags = (typed: string): string[] =>
   typed
     .split(/[,;，；、]|\s(?=[#＃])/)
     .map((one) =>

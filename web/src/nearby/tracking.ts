@@ -3,11 +3,11 @@
 
 import { effect } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import { refusal } from '../store/outbox.ts';
-import { onDevice } from '../store/time.ts';
+import { lastError } from '../store/outbox.ts';
+import { toDeviceDelay } from '../store/time.ts';
 import { route } from '../route.ts';
-import { complain, hide, locate, permission, tell, trouble } from './locate.ts';
-import { recall, reporting } from './state.ts';
+import { setLocationError, hide, locate, permission, sendCell, locationError } from './locate.ts';
+import { loadLocalState, reporting } from './state.ts';
 
 /**
  * between is the time from one fix to the next, in ms of the server: its shortest tick. Others would see
@@ -16,9 +16,9 @@ import { recall, reporting } from './state.ts';
 const between = 15 * 60_000;
 
 /** So often the page looks whether a fix is due, in ms of the server. That is also the pause after one that has failed. */
-const glance = 60_000;
+const pollInterval = 60_000;
 
-const due = () => reporting.peek() && Math.abs(Date.now() - (recall().at ?? 0)) >= onDevice(between); // A clock can be set back.
+const due = () => reporting.peek() && Math.abs(Date.now() - (loadLocalState().at ?? 0)) >= toDeviceDelay(between); // A clock can be set back.
 
 let locating = false;
 
@@ -26,17 +26,17 @@ async function look() {
   if (!reporting.peek()) return;
   const state = (await permission())?.state;
   // Some browsers say "prompt" although they give fixes, so that counts only where it was "granted".
-  if (state === 'denied' || (state === 'prompt' && recall().granted)) return withdrawn();
+  if (state === 'denied' || (state === 'prompt' && loadLocalState().granted)) return withdrawn();
   if (locating || document.hidden || !due()) return;
   locating = true;
   try {
     const cell = await locate(due); // Another tab may be faster.
-    if (cell !== recall().said) await tell(cell, () => call('Nearby.Move', { cell }));
-    trouble.value = undefined;
+    if (cell !== loadLocalState().said) await sendCell(cell, () => call('Nearby.Move', { cell }));
+    locationError.value = undefined;
   } catch (no) {
     if (no === 'denied') withdrawn();
     else if (no === 'private') explain(no);
-    else if (no !== 'offline') complain(no);
+    else if (no !== 'offline') setLocationError(no);
   } finally {
     locating = false;
   }
@@ -51,11 +51,11 @@ function withdrawn() {
 
 /** explain says why the person is hidden now, on whichever screen they are. */
 function explain(why: 'withdrawn' | 'private') {
-  trouble.value = why;
+  locationError.value = why;
   if (route.peek().at !== 'nearby')
     import('./strings.ts').then(
-      ({ say }) => {
-        refusal.value = say.troubles[why];
+      ({ strings }) => {
+        lastError.value = strings.troubles[why];
       },
       () => {},
     ); // The screen still says it.
@@ -65,7 +65,7 @@ effect(() => {
   if (reporting.value) void look();
 });
 effect(() => {
-  const timer = setInterval(look, onDevice(glance));
+  const timer = setInterval(look, toDeviceDelay(pollInterval));
   return () => clearInterval(timer);
 });
 document.addEventListener('visibilitychange', look);

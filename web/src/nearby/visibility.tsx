@@ -2,13 +2,13 @@
 // All of it happens only when they press something.
 
 import { signal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { serverNow } from '../store/time.ts';
 import { t } from '../i18n/all.ts';
-import { complain, locate, tell, trouble } from './locate.ts';
+import { setLocationError, locate, sendCell, locationError } from './locate.ts';
 import { hiding, nearby, purpose } from './state.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** version is that of the consent for which the words below were written. */
 const version = 1;
@@ -19,19 +19,19 @@ export const busy = signal<'server' | 'fix' | undefined>(undefined);
 /** attempt does what a press asks for, unless another one still waits. */
 export async function attempt(work: () => Promise<unknown>) {
   if (busy.value || hiding.value) return; // A Hide that waits would undo it.
-  trouble.value = undefined;
-  if (!open.value) return complain('offline');
+  locationError.value = undefined;
+  if (!connected.value) return setLocationError('offline');
   busy.value = 'server';
-  await work().catch(complain);
+  await work().catch(setLocationError);
   busy.value = undefined;
 }
 
-export const agreed = async () =>
+export const hasConsent = async () =>
   Boolean((await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given));
 
 export const show = (minutes: number) =>
   attempt(async () => {
-    if (await agreed()) await showHere(() => minutes);
+    if (await hasConsent()) await showHere(() => minutes);
     else openSheet(() => <Consent minutes={minutes} />);
   });
 
@@ -50,7 +50,7 @@ export const showAgain = () =>
 /** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
 export const showFor = (minutes: number) =>
   attempt(() =>
-    call('Nearby.Show', { minutes }).catch((no: Refused) => {
+    call('Nearby.Show', { minutes }).catch((no: ApiError) => {
       if (no.code !== 'invalid') throw no;
     }),
   );
@@ -58,20 +58,20 @@ export const showFor = (minutes: number) =>
 async function showHere(minutes: () => number, wanted = () => true) {
   busy.value = 'fix';
   const cell = await locate(wanted);
-  await tell(cell, () => call('Nearby.Show', { cell, minutes: minutes() }));
+  await sendCell(cell, () => call('Nearby.Show', { cell, minutes: minutes() }));
 }
 
-export function troubleInWords(): string {
-  const no = trouble.value;
-  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? say.troubles.noAnswer : no.message;
+export function locationErrorMessage(): string {
+  const no = locationError.value;
+  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? strings.troubles.noAnswer : no.message;
   if (
     !no ||
     no === 'dropped' ||
-    (no === 'offline' && open.value) ||
+    (no === 'offline' && connected.value) ||
     ((no === 'withdrawn' || no === 'private') && nearby.value?.area)
   )
     return ''; // It is over.
-  return no === 'notLoaded' ? t.notLoaded : say.troubles[no];
+  return no === 'notLoaded' ? t.notLoaded : strings.troubles[no];
 }
 
 function Consent({ minutes }: { minutes: number }) {
@@ -83,9 +83,9 @@ function Consent({ minutes }: { minutes: number }) {
     });
   };
   return (
-    <Sheet title={say.consentAsk}>
+    <Sheet title={strings.consentAsk}>
       <div class="pad scroll" tabIndex={0}>
-        {say.consentSays.map((text, i) => (
+        {strings.consentSays.map((text, i) => (
           <p key={text} class={i ? 'soft' : ''}>
             {text}
           </p>
@@ -96,7 +96,7 @@ function Consent({ minutes }: { minutes: number }) {
           {t.cancel}
         </button>
         <button class="button main" onClick={agree}>
-          {say.agree}
+          {strings.agree}
         </button>
       </footer>
     </Sheet>

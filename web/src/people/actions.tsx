@@ -8,33 +8,33 @@ import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { change, learn, nameOf, person } from '../store/state.ts';
-import { soon } from '../store/sync.ts';
+import { enqueue } from '../store/outbox.ts';
+import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
+import { scheduleSync } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { TooYoung } from './report-age.tsx';
-import { Following } from './follow-button.tsx';
+import { ReportUnderage } from './report-age.tsx';
+import { FollowButton } from './follow-button.tsx';
 import { Friendship } from './friendship.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-const openNaming = async (id: string) => openSheet((await import('./contact-name.tsx')).naming(id));
+const openNaming = async (id: string) => openSheet((await import('./contact-name.tsx')).contactNameSheet(id));
 
-export function Ways({ id }: { id: string }) {
+export function PersonActions({ id }: { id: string }) {
   const { contact_name, blocked } = person(id);
-  if (isAssistant(id)) return <Lazy load={() => import('../assistant/group.tsx')} what="Facts" props={{ id }} quiet />;
+  if (isAssistant(id)) return <Lazy load={() => import('../assistant/group.tsx')} what="AssistantDetails" props={{ id }} quiet />;
   return (
     <>
       {!blocked && <Friendship id={id} />}
-      {!blocked && <Following id={id} />}
+      {!blocked && <FollowButton id={id} />}
       <li>
         <button class="wide" onClick={() => void openNaming(id)}>
           <Icon name={contact_name ? 'write' : 'plus'} />
-          {contact_name ? say.rename : say.saveContact}
+          {contact_name ? strings.rename : strings.saveContact}
         </button>
       </li>
-      <TooYoung id={id} />
+      <ReportUnderage id={id} />
       <li>
-        <button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : askBlock(id))}>
+        <button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : confirmBlock(id))}>
           <Icon name="block" />
           {blocked ? t.unblock : t.block}
         </button>
@@ -43,8 +43,8 @@ export function Ways({ id }: { id: string }) {
   );
 }
 
-/** askBlock blocks somebody, if the person is sure. */
-export function askBlock(id: string) {
+/** confirmBlock blocks somebody, if the person is sure. */
+export function confirmBlock(id: string) {
   const groups = signal<readonly number[]>([]);
   const leaves = signal(false);
   // Without a connection they can still block.
@@ -58,7 +58,7 @@ export function askBlock(id: string) {
     groups.value.length > 0 && (
       <ul class="rows">
         <Switch
-          name={say.leaveTheirs(groups.value.length)}
+          name={strings.leaveTheirs(groups.value.length)}
           on={leaves.value}
           set={(on) => {
             leaves.value = on;
@@ -67,35 +67,35 @@ export function askBlock(id: string) {
       </ul>
     );
   confirm(
-    say.blockAsk(nameOf(person(id))),
-    `${say.blockMeans} ${directWith(id)?.side === 'ASKED' ? say.requestGoes : say.chatStays}`,
+    strings.blockAsk(nameOf(person(id))),
+    `${strings.blockMeans} ${directWith(id)?.side === 'ASKED' ? strings.requestGoes : strings.chatStays}`,
     t.block,
     () => {
       turn(id, true);
       if (leaves.value)
-        for (const conversation_id of groups.value) void post('Groups.Leave', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
+        for (const conversation_id of groups.value) void enqueue('Groups.Leave', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
     },
     <Leaving />,
   );
 }
 export const unblock = (id: string) => turn(id, false);
 
-/** askClear deletes what two people have written to each other, if the person is sure. */
-export const askClear = ({ conversation_id = 0, peer = '' }: Dialog) =>
+/** confirmClear deletes what two people have written to each other, if the person is sure. */
+export const confirmClear = ({ conversation_id = 0, peer = '' }: Dialog) =>
   confirm(
-    say.clearAsk(nameOf(person(peer))),
-    say.clearMeans,
+    strings.clearAsk(nameOf(person(peer))),
+    strings.clearMeans,
     t.delete,
-    () => void post('Directs.Clear', { conversation_id }),
+    () => void enqueue('Directs.Clear', { conversation_id }),
   );
 
 function turn(user_id: string, blocked: boolean) {
-  learn([{ user_id, blocked }]);
+  updatePeople([{ user_id, blocked }]);
   const direct = directWith(user_id);
-  if (direct) change(direct.conversation_id!, (d) => ({ ...d, side: blocked ? 'CLOSED' : undefined }));
-  post(blocked ? 'Privacy.Block' : 'Privacy.Unblock', { user_id }).catch(() => {
+  if (direct) updateDialog(direct.conversation_id!, (d) => ({ ...d, side: blocked ? 'CLOSED' : undefined }));
+  enqueue(blocked ? 'Privacy.Block' : 'Privacy.Unblock', { user_id }).catch(() => {
     // The page shows the server's sentence.
-    learn([{ user_id, blocked: !blocked }]);
-    soon();
+    updatePeople([{ user_id, blocked: !blocked }]);
+    scheduleSync();
   });
 }

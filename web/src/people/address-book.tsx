@@ -2,21 +2,21 @@
 // person's consent.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, Sheet } from '../ui/sheet.tsx';
 import { toPerson } from '../route.ts';
 import { nameOf, person } from '../store/state.ts';
 import { consents } from '../legal/consents.tsx';
 import { contacts } from './contacts.ts';
-import { bookOf, cardsIn, most, plain, type Book, type Card } from './vcard.ts';
-import { say } from './strings.ts';
+import { bookOf, parseVCards, maxCards, cleanName, type Book, type Card } from './vcard.ts';
+import { strings } from './strings.ts';
 
 /** The server takes so many contacts at a time. */
 const atOnce = 200;
 
-/** largest is the size of an address book with many pictures, in bytes. */
+/** largest is the size of an address book with many images, in bytes. */
 const largest = 100e6;
 
 /** Picker is what some phones have: their own list of contacts, of which the person chooses some. */
@@ -35,17 +35,17 @@ export function AddressBook() {
   const read = (found: readonly Card[]) => {
     cards.value = found.length ? found : undefined;
     sent.value = undefined;
-    wrong.value = found.length ? '' : say.book.empty;
+    wrong.value = found.length ? '' : strings.book.empty;
   };
   const readFile = async (file?: File) => {
     if (!file) return;
-    if (file.size > largest) wrong.value = say.book.tooLarge;
-    else read(cardsIn(await file.text()));
+    if (file.size > largest) wrong.value = strings.book.tooLarge;
+    else read(parseVCards(await file.text()));
   };
   const pick = async () =>
     read(
       (await picker!.select(['name', 'tel'], { multiple: true })).map(({ name, tel }) => ({
-        first: plain(name?.[0] ?? ''),
+        first: cleanName(name?.[0] ?? ''),
         last: '',
         numbers: tel ?? [],
       })),
@@ -61,19 +61,19 @@ export function AddressBook() {
       sent.value = all.length;
       cards.value = undefined;
     } catch (e) {
-      wrong.value = (e as Refused).message;
+      wrong.value = (e as ApiError).message;
       sent.value = undefined;
     }
   };
   const busy = sent.value !== undefined && Boolean(book);
   return (
-    <Sheet title={say.addressBook}>
+    <Sheet title={strings.addressBook}>
       <div class="scroll pad book">
-        <p class="small soft">{say.book.means}</p>
+        <p class="small soft">{strings.book.means}</p>
         <p class="choose">
           <label class="button">
             <Icon name="phone" small />
-            {say.book.file}
+            {strings.book.file}
             <input
               class="sr"
               type="file"
@@ -84,12 +84,12 @@ export function AddressBook() {
           </label>
           {picker && (
             <button class="button" disabled={busy} onClick={() => void pick().catch(() => {})}>
-              {say.book.here}
+              {strings.book.here}
             </button>
           )}
         </p>
-        {!book && sent.value === undefined && <p class="small soft">{say.book.fileSays}</p>}
-        {book && <Ready book={book} cut={cards.value!.length === most} prefix={prefix} />}
+        {!book && sent.value === undefined && <p class="small soft">{strings.book.fileSays}</p>}
+        {book && <UploadPreview book={book} cut={cards.value!.length === maxCards} prefix={prefix} />}
         {wrong.value && (
           <p class="small wrong" role="alert">
             {wrong.value}
@@ -97,19 +97,19 @@ export function AddressBook() {
         )}
         {busy && (
           <p class="small soft" role="status">
-            {say.book.looking(sent.value!, book!.contacts.length)}
+            {strings.book.looking(sent.value!, book!.contacts.length)}
           </p>
         )}
-        {consent?.given && !book && <Found />}
+        {consent?.given && !book && <Matches />}
       </div>
       {book && (
         <footer class="ends">
           <button
             class="button main"
-            disabled={busy || !open.value || !book.contacts.length}
+            disabled={busy || !connected.value || !book.contacts.length}
             onClick={() => void look(book)}
           >
-            {consent?.given ? say.book.look : say.book.agree}
+            {consent?.given ? strings.book.look : strings.book.agree}
           </button>
         </footer>
       )}
@@ -117,23 +117,23 @@ export function AddressBook() {
   );
 }
 
-/** Ready says what can be sent, and asks for what is missing. */
-function Ready({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { value: string } }) {
+/** UploadPreview says what can be sent, and asks for what is missing. */
+function UploadPreview({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { value: string } }) {
   return (
     <>
       <p role="status">
-        <b>{say.book.ready(book.contacts.length)}</b>
-        {cut && <> {say.book.cut(most)}</>}
+        <b>{strings.book.ready(book.contacts.length)}</b>
+        {cut && <> {strings.book.cut(maxCards)}</>}
       </p>
       {(book.without > 0 || prefix.value) && (
         <label class="small">
-          {book.without > 0 && say.book.without(book.without)}
+          {book.without > 0 && strings.book.without(book.without)}
           <span class="field">
             <input
               inputMode="tel"
               autocomplete="tel-country-code"
-              placeholder={say.book.country}
-              aria-label={say.book.country}
+              placeholder={strings.book.country}
+              aria-label={strings.book.country}
               value={prefix.value}
               onInput={(e) => {
                 prefix.value = e.currentTarget.value;
@@ -142,30 +142,30 @@ function Ready({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { valu
           </span>
         </label>
       )}
-      {book.unreadable > 0 && <p class="small soft">{say.book.unreadable(book.unreadable)}</p>}
+      {book.unreadable > 0 && <p class="small soft">{strings.book.unreadable(book.unreadable)}</p>}
     </>
   );
 }
 
-/** Found are those who are here. More may appear while one looks. */
-function Found() {
+/** Matches are those who are here. More may appear while one looks. */
+function Matches() {
   const found = contacts.value.filter((c) => c.imported).map((c) => c.user_id!);
   const forget = () =>
     confirm(
-      say.book.forgetAsk,
-      say.book.forgetSays,
-      say.book.forget,
+      strings.book.forgetAsk,
+      strings.book.forgetSays,
+      strings.book.forget,
       () => void contacts.does('Contacts.Forget', {}).catch(() => {}),
     );
   return (
     <>
-      <h3>{say.book.found}</h3>
+      <h3>{strings.book.found}</h3>
       {found.length ? (
         <ul class="rows people">
           {found.map((id) => (
             <li key={id}>
               <a href={toPerson(id)} onClick={closeSheet}>
-                <PersonFace id={id} size={36} />
+                <PersonAvatar id={id} size={36} />
                 <b class="grow cut" dir="auto">
                   {nameOf(person(id))}
                 </b>
@@ -174,10 +174,10 @@ function Found() {
           ))}
         </ul>
       ) : (
-        <p class="small soft">{say.book.noneFound}</p>
+        <p class="small soft">{strings.book.noneFound}</p>
       )}
       <button class="button bad" onClick={forget}>
-        {say.book.forget}
+        {strings.book.forget}
       </button>
     </>
   );

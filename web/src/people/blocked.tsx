@@ -1,32 +1,32 @@
 // Whom the person has blocked. The others are not told.
 
 import type { BlockedPerson } from '../api/types.gen.ts';
-import { picking } from '../groups/people-picker.tsx';
-import { PersonFace } from '../ui/avatar.tsx';
+import { peoplePickerSheet } from '../groups/people-picker.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { move } from '../ui/keyboard.ts';
+import { moveFocus } from '../ui/keyboard.ts';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { everyPage, mine, type Deed } from '../store/resource.ts';
+import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { nameOf, person } from '../store/state.ts';
-import { brief } from '../i18n/all.ts';
+import { formatShortTime } from '../i18n/all.ts';
 import { t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-/** after is who is blocked when the person has done something, the latest first. */
-export function after(blocked: readonly BlockedPerson[], { method, request }: Deed): readonly BlockedPerson[] {
+/** applyAction is who is blocked when the person has done something, the latest first. */
+export function applyAction(blocked: readonly BlockedPerson[], { method, request }: Action): readonly BlockedPerson[] {
   if (method !== 'Privacy.Block' && method !== 'Privacy.Unblock') return blocked;
   const others = blocked.filter((b) => b.user_id !== request.user_id);
   return method === 'Privacy.Block' ? [{ user_id: request.user_id, at: Date.now() }, ...others] : others;
 }
 
-export const blocked = mine<readonly BlockedPerson[]>({
+export const blocked = userResource<readonly BlockedPerson[]>({
   key: 'blocked',
   first: [],
-  after,
+  after: applyAction,
   events: ['PersonBlocked', 'PersonUnblocked'],
   ask: async (call) =>
     [
-      ...(await everyPage(async (cursor) => {
+      ...(await fetchAllPages(async (cursor) => {
         const { people: items = [], cursor: next } = await call('Privacy.Blocked', { cursor });
         return { items, cursor: next };
       })),
@@ -38,22 +38,22 @@ const block = (ids: readonly string[]) => {
 };
 const unblock = (user_id: string) => void blocked.does('Privacy.Unblock', { user_id }).catch(() => {}); // The page shows the server's sentence.
 
-export const Blocked = () => (
-  <Sheet title={say.blocked}>
-    <ul class="rows people scroll" onKeyDown={move}>
+export const BlockedUsers = () => (
+  <Sheet title={strings.blocked}>
+    <ul class="rows people scroll" onKeyDown={moveFocus}>
       <li>
         <button
           class="wide"
           data-item
           onClick={() =>
             openSheet(
-              picking({
-                title: say.blockSomebody,
+              peoplePickerSheet({
+                title: strings.blockSomebody,
                 action: t.block,
-                back: Blocked,
+                back: BlockedUsers,
                 done: (ids) => {
                   block(ids);
-                  openSheet(Blocked);
+                  openSheet(BlockedUsers);
                 },
               }),
             )
@@ -62,16 +62,16 @@ export const Blocked = () => (
           <i class="face add">
             <Icon name="plus" />
           </i>
-          {say.blockSomebody}
+          {strings.blockSomebody}
         </button>
       </li>
       {blocked.value.map((b) => (
         <li key={b.user_id}>
-          <PersonFace id={b.user_id!} size={36} />
+          <PersonAvatar id={b.user_id!} size={36} />
           <span class="grow cut">
             <b dir="auto">{nameOf(person(b.user_id!))}</b>
             <br />
-            <span class="small soft">{say.since(brief(b.at!))}</span>
+            <span class="small soft">{strings.since(formatShortTime(b.at!))}</span>
           </span>
           <button class="button little" data-item onClick={() => unblock(b.user_id!)}>
             {t.unblock}
@@ -79,7 +79,7 @@ export const Blocked = () => (
           </button>
         </li>
       ))}
-      {!blocked.value.length && <li class="soft">{say.nobodyBlocked}</li>}
+      {!blocked.value.length && <li class="soft">{strings.nobodyBlocked}</li>}
     </ul>
   </Sheet>
 );

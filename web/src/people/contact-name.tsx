@@ -4,11 +4,11 @@ import { useSignal } from '@preact/signals';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { ownName, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { name } from './contacts.ts';
-import { say } from './strings.ts';
+import { setContactName } from './contacts.ts';
+import { strings } from './strings.ts';
 
-/** naming returns the sheet for somebody's name. */
-export const naming = (id: string) => () => {
+/** contactNameSheet returns the sheet for somebody's name. */
+export const contactNameSheet = (id: string) => () => {
   const p = person(id);
   const now = p.contact_name ?? p;
   const first = useSignal(now.first_name ?? '');
@@ -16,7 +16,7 @@ export const naming = (id: string) => () => {
   const keep = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    name(id, { first_name: first.value.trim(), last_name: last.value.trim() });
+    setContactName(id, { first_name: first.value.trim(), last_name: last.value.trim() });
   };
   const field = (says: string, text: typeof first, focus = false) => (
     <label class="field">
@@ -34,9 +34,9 @@ export const naming = (id: string) => () => {
     </label>
   );
   return (
-    <Sheet title={p.contact_name ? say.rename : say.saveContact}>
+    <Sheet title={p.contact_name ? strings.rename : strings.saveContact}>
       <form class="form" onSubmit={keep}>
-        <p class="small soft">{say.onlyYouSee(ownName(p))}</p>
+        <p class="small soft">{strings.onlyYouSee(ownName(p))}</p>
         {field(t.firstName, first, true)}
         {field(t.lastName, last)}
         <footer class="ends">
@@ -46,10 +46,10 @@ export const naming = (id: string) => () => {
               class="button bad"
               onClick={() => {
                 closeSheet();
-                name(id, undefined);
+                setContactName(id, undefined);
               }}
             >
-              {say.removeContact}
+              {strings.removeContact}
             </button>
           )}
           <button class="button main" disabled={!first.value.trim() && !last.value.trim()}>

@@ -2,17 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
-import { inCommon } from '../groups/acquaintances.ts';
+import { call, connected } from '../api/socket.ts';
+import { commonGroups } from '../groups/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet } from '../ui/sheet.tsx';
-import { go, route, toChat, toTribe } from '../route.ts';
-import { post } from '../store/outbox.ts';
-import { soon } from '../store/sync.ts';
+import { navigate, route, toChat, toTribe } from '../route.ts';
+import { enqueue } from '../store/outbox.ts';
+import { scheduleSync } from '../store/sync.ts';
 import { pageOf } from './follows.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export function Following({ id }: { id: string }) {
+export function FollowButton({ id }: { id: string }) {
   const page = pageOf(id);
   const asked = useSignal(false);
   const ask = () =>
@@ -23,11 +23,11 @@ export function Following({ id }: { id: string }) {
       () => {},
     );
   useEffect(() => {
-    if (open.value && !page) void ask();
-  }, [id, !page, open.value]);
+    if (connected.value && !page) void ask();
+  }, [id, !page, connected.value]);
   const end = () => {
     asked.value = false;
-    void post('Pages.Unfollow', { user_id: id }).then(soon, ask);
+    void enqueue('Pages.Unfollow', { user_id: id }).then(scheduleSync, ask);
   };
   if (page) {
     return (
@@ -36,14 +36,14 @@ export function Following({ id }: { id: string }) {
           class="wide"
           onClick={() => {
             closeSheet();
-            go(toChat(page.conversation_id!));
+            navigate(toChat(page.conversation_id!));
           }}
         >
           <Icon name="megaphone" />
-          {say.youFollow}
+          {strings.youFollow}
         </button>
         <button class="button little" onClick={end}>
-          {say.unfollow}
+          {strings.unfollow}
         </button>
       </li>
     );
@@ -52,7 +52,7 @@ export function Following({ id }: { id: string }) {
     <li>
       <a href={toTribe('of', id)} onClick={closeSheet}>
         <Icon name="globe" />
-        {say.publicPosts}
+        {strings.publicPosts}
       </a>
     </li>
   );
@@ -61,9 +61,9 @@ export function Following({ id }: { id: string }) {
       <>
         <li>
           <Icon name="megaphone" />
-          <b class="grow">{say.askedToFollow}</b>
+          <b class="grow">{strings.askedToFollow}</b>
           <button class="button little" onClick={end}>
-            {say.takeBack}
+            {strings.takeBack}
           </button>
         </li>
         {posts}
@@ -71,10 +71,10 @@ export function Following({ id }: { id: string }) {
     );
   const follow = () => {
     const here = route.value.at === 'chat' ? route.value.conversation : undefined;
-    post('Pages.Follow', { user_id: id, conversation_id: inCommon(id)[0]?.conversation_id ?? here }).then(
+    enqueue('Pages.Follow', { user_id: id, conversation_id: commonGroups(id)[0]?.conversation_id ?? here }).then(
       (r) => {
         asked.value = !r.conversation_id;
-        soon();
+        scheduleSync();
       },
       () => {},
     ); // The page shows the server's sentence.
@@ -84,7 +84,7 @@ export function Following({ id }: { id: string }) {
       <li>
         <button class="wide" onClick={follow}>
           <Icon name="megaphone" />
-          {say.follow}
+          {strings.follow}
         </button>
       </li>
       {posts}

@@ -2,25 +2,25 @@
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
-import { inCommon } from '../groups/acquaintances.ts';
+import { commonGroups } from '../groups/acquaintances.ts';
 import { usePages } from '../groups/pagination.ts';
-import { move } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { moveFocus } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Rows } from '../ui/rows.tsx';
+import { RowLabel, Rows } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
-import { number, t } from '../i18n/all.ts';
-import { noteYes } from './requesters.ts';
-import { openOwn, wanting } from './follows.ts';
-import { say } from './strings.ts';
+import { formatNumber, t } from '../i18n/all.ts';
+import { recordAccepted } from './requesters.ts';
+import { openOwnPage, followRequests } from './follows.ts';
+import { strings } from './strings.ts';
 
-type Which = 'Followers' | 'Followed';
+type ListKind = 'Followers' | 'Followed';
 
-/** Follows are the numbers on somebody's card, if the person may see them. They lead to the lists. */
-export function Follows({ person: { user_id, followers = 0, followed = 0 } }: { person: Person }) {
+/** FollowCounts are the numbers on somebody's card, if the person may see them. They lead to the lists. */
+export function FollowCounts({ person: { user_id, followers = 0, followed = 0 } }: { person: Person }) {
   if (!followers && !followed) return null;
   return (
     <p class="both">
@@ -31,14 +31,14 @@ export function Follows({ person: { user_id, followers = 0, followed = 0 } }: { 
       )}
       {followed > 0 && (
         <button class="button little" onClick={() => openSheet(listing(user_id, 'Followed'))}>
-          {say.follows(followed)}
+          {strings.follows(followed)}
         </button>
       )}
     </p>
   );
 }
 
-const listing = (user_id: string, which: Which) => () => {
+const listing = (user_id: string, which: ListKind) => () => {
   const own = user_id === me.value;
   const removed = useSignal<readonly string[]>([]);
   const { items, end, whole } = usePages<string>(
@@ -46,7 +46,7 @@ const listing = (user_id: string, which: Which) => () => {
       const { user_ids = [], cursor: next } = await call(`Pages.${which}`, {
         user_id,
         cursor,
-        conversation_id: own ? undefined : inCommon(user_id)[0]?.conversation_id,
+        conversation_id: own ? undefined : commonGroups(user_id)[0]?.conversation_id,
       });
       return { items: user_ids, cursor: next };
     },
@@ -55,29 +55,29 @@ const listing = (user_id: string, which: Which) => () => {
   const shown = (items.value ?? []).filter((id) => !removed.value.includes(id));
   const remove = (id: string) => {
     removed.value = [...removed.value, id];
-    post('Pages.Remove', { user_id: id }).catch(() => {
+    enqueue('Pages.Remove', { user_id: id }).catch(() => {
       removed.value = removed.value.filter((r) => r !== id);
     }); // The page shows the server's sentence.
   };
   return (
     <Sheet
       title={
-        which === 'Followers' ? say.followersTitle : own ? say.followedTitle : say.followedBy(nameOf(person(user_id)))
+        which === 'Followers' ? strings.followersTitle : own ? strings.followedTitle : strings.followedBy(nameOf(person(user_id)))
       }
     >
       <div class="scroll">
-        <ul class="rows people" onKeyDown={move}>
+        <ul class="rows people" onKeyDown={moveFocus}>
           {shown.map((id) => (
-            <Somebody key={id} id={id}>
+            <PersonRow key={id} id={id}>
               {own && which === 'Followers' && (
                 <button class="button little" onClick={() => remove(id)}>
-                  {say.removeFollower}
+                  {strings.removeFollower}
                   <span class="sr"> {nameOf(person(id))}</span>
                 </button>
               )}
-            </Somebody>
+            </PersonRow>
           ))}
-          {whole && !shown.length && <li class="soft">{say.nobodyHere}</li>}
+          {whole && !shown.length && <li class="soft">{strings.nobodyHere}</li>}
         </ul>
         <div ref={end} />
       </div>
@@ -85,10 +85,10 @@ const listing = (user_id: string, which: Which) => () => {
   );
 };
 
-const Somebody = ({ id, children }: { id: string; children?: preact.ComponentChildren }) => (
+const PersonRow = ({ id, children }: { id: string; children?: preact.ComponentChildren }) => (
   <li>
     <button class="wide" data-item onClick={() => void openPerson(id)}>
-      <PersonFace id={id} size={36} />
+      <PersonAvatar id={id} size={36} />
       <b class="grow cut" dir="auto">
         {nameOf(person(id))}
       </b>
@@ -97,41 +97,41 @@ const Somebody = ({ id, children }: { id: string; children?: preact.ComponentChi
   </li>
 );
 
-export const Wanting = () => (
-  <Sheet title={say.wantToFollow}>
-    <ul class="rows people scroll" onKeyDown={move}>
-      {wanting.value.map(({ user_id = '' }) => (
-        <Somebody key={user_id} id={user_id}>
+export const FollowRequests = () => (
+  <Sheet title={strings.wantToFollow}>
+    <ul class="rows people scroll" onKeyDown={moveFocus}>
+      {followRequests.value.map(({ user_id = '' }) => (
+        <PersonRow key={user_id} id={user_id}>
           <button
             class="button little main"
             onClick={() =>
-              void wanting.does('Pages.Accept', { user_id }).then(
-                () => noteYes(user_id),
+              void followRequests.does('Pages.Accept', { user_id }).then(
+                () => recordAccepted(user_id),
                 () => {},
               )
             }
           >
-            {say.accept}
+            {strings.accept}
           </button>
-          <button class="button little" onClick={() => void wanting.does('Pages.Decline', { user_id }).catch(() => {})}>
+          <button class="button little" onClick={() => void followRequests.does('Pages.Decline', { user_id }).catch(() => {})}>
             {t.decline}
           </button>
-        </Somebody>
+        </PersonRow>
       ))}
-      {!wanting.value.length && <li class="soft">{say.nobodyHere}</li>}
+      {!followRequests.value.length && <li class="soft">{strings.nobodyHere}</li>}
     </ul>
   </Sheet>
 );
 
-/** Own are the rows with which people decide who follows them. */
-export function Own() {
+/** FollowerSettings are the rows with which people decide who follows them. */
+export function FollowerSettings() {
   const { followers = 0, followed = 0 } = person(me.value);
   const row = (name: string, n: number, what: () => preact.JSX.Element) => (
     <li>
       <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(what)}>
-        <Name name={name} />
+        <RowLabel name={name} />
         <span class="value">
-          {n > 0 && number(n)}
+          {n > 0 && formatNumber(n)}
           <Icon name="next" small />
         </span>
       </button>
@@ -139,9 +139,9 @@ export function Own() {
   );
   return (
     <>
-      {wanting.value.length > 0 && row(say.wantToFollow, wanting.value.length, Wanting)}
-      {row(say.followersTitle, followers, listing(me.value, 'Followers'))}
-      {row(say.followedTitle, followed, listing(me.value, 'Followed'))}
+      {followRequests.value.length > 0 && row(strings.wantToFollow, followRequests.value.length, FollowRequests)}
+      {row(strings.followersTitle, followers, listing(me.value, 'Followers'))}
+      {row(strings.followedTitle, followed, listing(me.value, 'Followed'))}
     </>
   );
 }
@@ -149,17 +149,17 @@ export function Own() {
 /** OwnPage leads to the person's page, where they write for those who follow them. */
 export const OwnPage = () => (
   <>
-    <h2>{say.yourPage}</h2>
+    <h2>{strings.yourPage}</h2>
     <Rows>
       <li>
-        <button class="wide" onClick={() => void openOwn()}>
-          <Name name={say.writeThere} hint={say.yourPageSays} />
+        <button class="wide" onClick={() => void openOwnPage()}>
+          <RowLabel name={strings.writeThere} hint={strings.yourPageSays} />
           <span class="value">
             <Icon name="next" small />
           </span>
         </button>
       </li>
-      <Own />
+      <FollowerSettings />
     </Rows>
   </>
 );

@@ -4,18 +4,18 @@ import { call } from '../api/socket.ts';
 import type { PendingFollower } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { everyPage, mine } from '../store/resource.ts';
+import { fetchAllPages, userResource } from '../store/resource.ts';
 import { dialogs } from '../store/state.ts';
 
 /** pageOf is somebody's page, if the person follows them. */
 export const pageOf = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.info?.page_of === user);
 
-/** openOwn leads to the person's own page, which may not be there yet. */
-export const openOwn = () => openSoon(call('Pages.Open', {}));
+/** openOwnPage leads to the person's own page, which may not be there yet. */
+export const openOwnPage = () => openSoon(call('Pages.Open', {}));
 
-/** wanting are those who wait for the person's answer. */
-export const wanting = mine<readonly PendingFollower[]>({
+/** followRequests are those who wait for the person's answer. */
+export const followRequests = userResource<readonly PendingFollower[]>({
   key: 'wanting to follow',
   first: [],
   events: ['FollowersChanged'],
@@ -24,7 +24,7 @@ export const wanting = mine<readonly PendingFollower[]>({
       ? there.filter((p) => p.user_id !== request.user_id)
       : there,
   ask: (call) =>
-    everyPage(async (cursor) => {
+    fetchAllPages(async (cursor) => {
       const { people: items = [], cursor: next } = await call('Pages.Requests', { cursor });
       return { items, cursor: next };
     }),

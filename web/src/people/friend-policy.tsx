@@ -5,17 +5,17 @@ import type { FriendQuestion } from '../api/types.gen.ts';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
-import { way, wayOf, ways, type Way } from './friends.ts';
-import { say } from './strings.ts';
+import { friendPolicy, friendPolicyOf, friendPolicies, type FriendPolicy } from './friends.ts';
+import { strings } from './strings.ts';
 
 /** The server takes so many questions, and so much of each text. */
 const most = 3;
 const longest = 100;
 
-export function Befriending() {
-  const chosen = useSignal<Way>(wayOf(way.value ?? {}));
+export function FriendPolicySheet() {
+  const chosen = useSignal<FriendPolicy>(friendPolicyOf(friendPolicy.value ?? {}));
   const questions = useSignal<readonly FriendQuestion[]>(
-    (way.value?.questions ?? []).map((question) => ({ question })),
+    (friendPolicy.value?.questions ?? []).map((question) => ({ question })),
   );
   const answered = chosen.value === 'ANSWER';
   const asks = answered || chosen.value === 'REVIEW';
@@ -32,18 +32,18 @@ export function Befriending() {
     const sent = asks
       ? written.map((q) => ({ question: q.question!.trim(), ...(answered && { answer: q.answer!.trim() }) }))
       : [];
-    way.does('Friends.SetRules', { rule: chosen.value, questions: sent }).catch(() => {}); // The page shows the server's sentence.
+    friendPolicy.does('Friends.SetRules', { rule: chosen.value, questions: sent }).catch(() => {}); // The page shows the server's sentence.
   };
   return (
-    <Sheet title={say.befriend}>
+    <Sheet title={strings.befriend}>
       <form class="form scroll" onSubmit={keep}>
         <ul class="rows">
-          {ways.map((w) => (
+          {friendPolicies.map((w) => (
             <Radio
               key={w}
               group="befriend"
-              name={say.ways[w].name}
-              hint={say.ways[w].says}
+              name={strings.ways[w].name}
+              hint={strings.ways[w].says}
               on={chosen.value === w}
               choose={() => {
                 chosen.value = w;
@@ -55,20 +55,20 @@ export function Befriending() {
           Array.from({ length: Math.min(most, written.length + 1) }, (_, i) => (
             <fieldset key={i} class="asked">
               <Text
-                says={say.question(i + 1)}
+                says={strings.question(i + 1)}
                 text={questions.value[i]?.question}
                 write={(question) => write(i, { question })}
               />
               {answered && questions.value[i]?.question?.trim() && (
                 <Text
-                  says={say.rightAnswer}
+                  says={strings.rightAnswer}
                   text={questions.value[i]?.answer}
                   write={(answer) => write(i, { answer })}
                 />
               )}
             </fieldset>
           ))}
-        {answered && <p class="small soft">{say.answersKept}</p>}
+        {answered && <p class="small soft">{strings.answersKept}</p>}
         <footer class="ends">
           <button class="button main" disabled={!whole}>
             {t.save}

@@ -2,21 +2,21 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { FriendRulesResponse } from '../api/types.gen.ts';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { wayOf } from './friends.ts';
-import { pending } from './pending-friends.ts';
-import { say } from './strings.ts';
+import { friendPolicyOf } from './friends.ts';
+import { pendingFriends } from './pending-friends.ts';
+import { strings } from './strings.ts';
 
 /** longest is how much the server takes of each text. */
 const longest = 100;
 
-/** asking returns the sheet for it. */
-export const asking = (id: string) => () => {
+/** friendRequestSheet returns the sheet for it. */
+export const friendRequestSheet = (id: string) => () => {
   const name = nameOf(person(id));
   const rules = useSignal<FriendRulesResponse | undefined>(undefined);
   const text = useSignal('');
@@ -24,32 +24,32 @@ export const asking = (id: string) => () => {
   const refused = useSignal('');
   const busy = useSignal(false);
   useEffect(() => {
-    if (open.value)
+    if (connected.value)
       call('Friends.Rules', { user_id: id }).then(
         (r) => {
           rules.value = r;
         },
-        (no: Refused) => {
+        (no: ApiError) => {
           refused.value = no.message;
         },
       );
-  }, [open.value]);
+  }, [connected.value]);
   const questions = rules.value?.questions ?? [];
-  const way = rules.value && wayOf(rules.value);
+  const way = rules.value && friendPolicyOf(rules.value);
   const ask = async (e: Event) => {
     e.preventDefault();
     busy.value = true;
     try {
-      const { wrong } = await pending.does('Friends.SendRequest', {
+      const { wrong } = await pendingFriends.does('Friends.SendRequest', {
         user_id: id,
         text: text.value.trim(),
         answers: questions.map((_, i) => answers.value[i]?.trim() ?? ''),
       });
       if (!wrong) return closeSheet();
-      refused.value = say.wrongAnswer;
+      refused.value = strings.wrongAnswer;
     } catch (no) {
-      refused.value = (no as Refused).message;
-      refusal.value = ''; // It is said here.
+      refused.value = (no as ApiError).message;
+      lastError.value = ''; // It is said here.
     }
     busy.value = false;
   };
@@ -57,10 +57,10 @@ export const asking = (id: string) => () => {
     answers.value = questions.map((_, n) => (n === i ? says : (answers.value[n] ?? '')));
   };
   return (
-    <Sheet title={say.askFriend}>
+    <Sheet title={strings.askFriend}>
       <form class="form" onSubmit={(e) => void ask(e)}>
         <p class="soft">
-          {way === 'NEVER' ? say.noNewFriends(name) : questions.length ? say.hasQuestions(name) : say.askSays(name)}
+          {way === 'NEVER' ? strings.noNewFriends(name) : questions.length ? strings.hasQuestions(name) : strings.askSays(name)}
         </p>
         {questions.map((q, i) => (
           <label key={q} class="asked">
@@ -82,8 +82,8 @@ export const asking = (id: string) => () => {
               autofocus={!questions.length}
               dir="auto"
               maxLength={longest}
-              placeholder={say.whoAsks}
-              aria-label={say.whoAsks}
+              placeholder={strings.whoAsks}
+              aria-label={strings.whoAsks}
               value={text.value}
               onInput={(e) => {
                 text.value = e.currentTarget.value;
@@ -102,7 +102,7 @@ export const asking = (id: string) => () => {
             class="button main"
             disabled={!way || way === 'NEVER' || busy.value || questions.some((_, i) => !answers.value[i]?.trim())}
           >
-            {say.sendRequest}
+            {strings.sendRequest}
           </button>
         </footer>
       </form>

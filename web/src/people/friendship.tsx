@@ -4,41 +4,41 @@ import { useState } from 'preact/hooks';
 import type { PendingFriend } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
-import { touched } from '../ui/clickjacking.ts';
+import { hasInteracted } from '../ui/clickjacking.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { accept, decline, remove, way, withdraw } from './friends.ts';
-import { pending } from './pending-friends.ts';
+import { accept, decline, remove, friendPolicy, withdraw } from './friends.ts';
+import { pendingFriends } from './pending-friends.ts';
 import { Tags } from './tags.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-const openAsking = async (id: string) => openSheet((await import('./friend-request.tsx')).asking(id));
+const openAsking = async (id: string) => openSheet((await import('./friend-request.tsx')).friendRequestSheet(id));
 
 export function Friendship({ id }: { id: string }) {
   const name = nameOf(person(id));
-  const request = pending.value.find((r) => r.user_id === id);
+  const request = pendingFriends.value.find((r) => r.user_id === id);
   if (person(id).friend) {
-    const end = () => confirm(say.endFriendshipAsk(name), say.endFriendshipSays, say.endFriendship, () => remove(id));
+    const end = () => confirm(strings.endFriendshipAsk(name), strings.endFriendshipSays, strings.endFriendship, () => remove(id));
     return (
       <>
-        <Now says={say.areFriends} act={say.endFriendship} does={end} />
+        <FriendshipStatus says={strings.areFriends} act={strings.endFriendship} does={end} />
         <Tags id={id} />
       </>
     );
   }
-  if (request?.sent) return <Now says={say.youAsked} act={say.takeBack} does={() => withdraw(id)} />;
-  if (request) return <Wants request={request} name={name} />;
+  if (request?.sent) return <FriendshipStatus says={strings.youAsked} act={strings.takeBack} does={() => withdraw(id)} />;
+  if (request) return <IncomingRequest request={request} name={name} />;
   return (
     <li>
       <button class="wide" onClick={() => void openAsking(id)}>
         <Icon name="people" />
-        {say.askFriend}
+        {strings.askFriend}
       </button>
     </li>
   );
 }
 
-const Now = ({ says, act, does }: { says: string; act: string; does: () => void }) => (
+const FriendshipStatus = ({ says, act, does }: { says: string; act: string; does: () => void }) => (
   <li>
     <Icon name="people" />
     <b class="grow">{says}</b>
@@ -48,25 +48,25 @@ const Now = ({ says, act, does }: { says: string; act: string; does: () => void 
   </li>
 );
 
-/** Wants is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
-function Wants({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
-  const [sought] = useState(touched);
+/** IncomingRequest is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
+function IncomingRequest({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
+  const [sought] = useState(hasInteracted);
   const agree = () =>
     sought
       ? accept(user_id)
-      : confirm(say.wantsFriend(name), say.friendsSee, say.accept, () => accept(user_id), undefined, 'main');
+      : confirm(strings.wantsFriend(name), strings.friendsSee, strings.accept, () => accept(user_id), undefined, 'main');
   return (
     <li class="wants">
       <Icon name="people" />
       <span class="grow">
-        <b dir="auto">{say.wantsFriend(name)}</b>
+        <b dir="auto">{strings.wantsFriend(name)}</b>
         {text && <p dir="auto">{text}</p>}
         {answers.length > 0 && (
           <dl class="small">
             {answers.map((a, i) => (
               <>
                 <dt class="soft" dir="auto">
-                  {way.value?.questions?.[i]}
+                  {friendPolicy.value?.questions?.[i]}
                 </dt>
                 <dd dir="auto">{a}</dd>
               </>
@@ -75,7 +75,7 @@ function Wants({ request: { user_id = '', text, answers = [] }, name }: { reques
         )}
         <span class="both">
           <button class="button little main" onClick={agree}>
-            {say.accept}
+            {strings.accept}
           </button>
           <button class="button little" onClick={() => decline(user_id)}>
             {t.decline}

@@ -1,31 +1,31 @@
 // The chats that are in no other list.
 
 import { titleOf } from '../dialogs/list.tsx';
-import { ChatFace } from '../ui/avatar.tsx';
+import { ChatAvatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';
-import { listed } from '../store/dialog.ts';
+import { dialogsIn } from '../store/dialog.ts';
 import { dialogs } from '../store/state.ts';
-import { number, t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { formatNumber, t } from '../i18n/all.ts';
+import { strings } from './strings.ts';
 
 export function HiddenChats() {
-  const hidden = listed(dialogs.value.values(), 'hidden');
+  const hidden = dialogsIn(dialogs.value.values(), 'hidden');
   return (
-    <Sheet title={say.hiddenChats}>
+    <Sheet title={strings.hiddenChats}>
       <div class="scroll">
-        <p class="pad small soft">{say.hiddenMeans}</p>
+        <p class="pad small soft">{strings.hiddenMeans}</p>
         <ul class="rows people">
           {hidden.map((d) => (
             <li key={d.conversation_id}>
               <a href={toChat(d.conversation_id!)} onClick={closeSheet}>
-                <ChatFace dialog={d} size={36} />
+                <ChatAvatar dialog={d} size={36} />
                 <b class="grow cut" dir="auto">
                   {titleOf(d)}
                 </b>
                 {Boolean(d.state?.unread) && (
                   <span class="badge">
-                    {number(d.state!.unread!)}
+                    {formatNumber(d.state!.unread!)}
                     <span class="sr"> {t.unreadWord}</span>
                   </span>
                 )}
@@ -33,7 +33,7 @@ export function HiddenChats() {
             </li>
           ))}
         </ul>
-        {!hidden.length && <p class="pad soft">{say.noneHidden}</p>}
+        {!hidden.length && <p class="pad soft">{strings.noneHidden}</p>}
       </div>
     </Sheet>
   );

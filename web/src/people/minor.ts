@@ -1,10 +1,10 @@
 // How old the person is. It has no words, so any screen can ask.
 
 import type { GetAgeResponse } from '../api/types.gen.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 
 /** age is what the server knows of the person's own. */
-export const age = mine<GetAgeResponse>({
+export const age = userResource<GetAgeResponse>({
   key: 'age',
   first: {},
   events: ['AgeChanged'],

@@ -1,10 +1,10 @@
 // Who wants to be a friend of the person, and whom they have asked.
 
 import type { PendingFriend } from '../api/types.gen.ts';
-import { everyPage, mine, type Deed } from '../store/resource.ts';
+import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 
-/** after is who is still waiting when the person has done something. */
-export function after(pending: readonly PendingFriend[], { method, request }: Deed): readonly PendingFriend[] {
+/** applyAction is who is still waiting when the person has done something. */
+export function applyAction(pending: readonly PendingFriend[], { method, request }: Action): readonly PendingFriend[] {
   switch (method) {
     case 'Friends.Accept':
     case 'Friends.Decline':
@@ -19,17 +19,17 @@ export function after(pending: readonly PendingFriend[], { method, request }: De
   }
 }
 
-export const pending = mine<readonly PendingFriend[]>({
+export const pendingFriends = userResource<readonly PendingFriend[]>({
   key: 'pending friends',
   first: [],
-  after,
+  after: applyAction,
   events: ['FriendChanged'],
   ask: (call) =>
-    everyPage(async (cursor) => {
+    fetchAllPages(async (cursor) => {
       const { requests: items = [], cursor: next } = await call('Friends.Requests', { cursor });
       return { items, cursor: next };
     }),
 });
 
-/** asking are those who wait for the person's answer, the latest first. */
-export const asking = () => pending.value.filter((p) => !p.sent).sort((a, b) => b.at! - a.at!);
+/** incomingFriendRequests are those who wait for the person's answer, the latest first. */
+export const incomingFriendRequests = () => pendingFriends.value.filter((p) => !p.sent).sort((a, b) => b.at! - a.at!);

@@ -3,32 +3,32 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import { directWith, openDirect } from '../dialogs/direct.ts';
-import { acquaintances, inCommon, meetPeople } from '../groups/acquaintances.ts';
-import { InCommon } from '../groups/common-groups.tsx';
-import { picking } from '../groups/people-picker.tsx';
-import { oneStop, toList } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { acquaintances, commonGroups, loadAcquaintances } from '../groups/acquaintances.ts';
+import { CommonGroups } from '../groups/common-groups.tsx';
+import { peoplePickerSheet } from '../groups/people-picker.tsx';
+import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { Requests } from '../ui/requests.tsx';
+import { UserBadge } from '../ui/badge.tsx';
+import { RequestsButton } from '../ui/requests.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { closeSheet, openSheet } from '../ui/sheet.tsx';
-import { Portrait } from '../profiles/person.tsx';
-import { useFollowed, whetherThere } from '../profiles/presence.ts';
-import { go, route, toPerson, toSettings } from '../route.ts';
+import { ProfileHeader } from '../profiles/person.tsx';
+import { usePresence, presenceLabel } from '../profiles/presence.ts';
+import { navigate, route, toPerson, toSettings } from '../route.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
-import { language, number, t } from '../i18n/all.ts';
+import { language, formatNumber, t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { contacts, newcomers } from './contacts.ts';
-import { Wanting } from './followers.tsx';
-import { wanting } from './follows.ts';
+import { FollowRequests } from './followers.tsx';
+import { followRequests } from './follows.ts';
 import { allTags, friendOf, friends } from './friends.ts';
-import { asking } from './pending-friends.ts';
+import { incomingFriendRequests } from './pending-friends.ts';
 import { TagChips } from './tags.tsx';
-import { Ways } from './actions.tsx';
-import { say } from './strings.ts';
+import { PersonActions } from './actions.tsx';
+import { strings } from './strings.ts';
 
 const kinds = {
   all: () => true,
@@ -47,12 +47,12 @@ export function People() {
     <>
       <List who={who} />
       {who ? (
-        <One key={who} id={who} />
+        <PersonDetails key={who} id={who} />
       ) : (
         <section class="talk empty">
           <div class="nothing grow">
             <Icon name="people" />
-            <h2>{say.choosePerson}</h2>
+            <h2>{strings.choosePerson}</h2>
           </div>
         </section>
       )}
@@ -63,13 +63,13 @@ export function People() {
 /** find leads to somebody by their username. */
 const find = () =>
   openSheet(
-    picking({
-      title: say.findSomebody,
-      action: say.show,
+    peoplePickerSheet({
+      title: strings.findSomebody,
+      action: strings.show,
       one: true,
       done: ([id]) => {
         closeSheet();
-        go(toPerson(id!));
+        navigate(toPerson(id!));
       },
     }),
   );
@@ -81,10 +81,10 @@ function List({ who }: { who: string }) {
   const sought = useSignal('');
   const tag = useSignal('');
   const wanted = kind.value === 'friends' && allTags.value.includes(tag.value) ? tag.value : '';
-  useEffect(() => void meetPeople(), []);
-  const requests = asking();
+  useEffect(() => void loadAcquaintances(), []);
+  const requests = incomingFriendRequests();
   const asked = useSignal(false);
-  const toFollow = wanting.value.length;
+  const toFollow = followRequests.value.length;
   const inRequests = asked.value && requests.length + toFollow > 0;
   const words = wordsOf(sought.value);
   const known = [
@@ -113,7 +113,7 @@ function List({ who }: { who: string }) {
         )}
         <h1 class="grow">{inRequests ? t.requests : t.people}</h1>
         {!inRequests && (
-          <Requests
+          <RequestsButton
             n={requests.length + toFollow}
             show={() => {
               asked.value = true;
@@ -122,13 +122,13 @@ function List({ who }: { who: string }) {
         )}
         <button
           class="icon"
-          aria-label={say.addressBook}
-          title={say.addressBook}
+          aria-label={strings.addressBook}
+          title={strings.addressBook}
           onClick={() => void openAddressBook()}
         >
           <Icon name="phone" />
         </button>
-        <button class="icon" aria-label={say.findSomebody} onClick={find}>
+        <button class="icon" aria-label={strings.findSomebody} onClick={find}>
           <Icon name="plus" />
         </button>
       </header>
@@ -139,17 +139,17 @@ function List({ who }: { who: string }) {
             type="search"
             id="search"
             placeholder={t.search}
-            aria-label={say.searchPeople}
+            aria-label={strings.searchPeople}
             value={sought.value}
             onInput={(e) => {
               sought.value = e.currentTarget.value;
             }}
-            onKeyDown={toList}
+            onKeyDown={focusList}
           />
         </label>
       </div>
       {!inRequests && (
-        <div class="tabs" role="group" aria-label={say.whichPeople}>
+        <div class="tabs" role="group" aria-label={strings.whichPeople}>
           {(Object.keys(kinds) as Kind[]).map((k) => (
             <button
               key={k}
@@ -158,7 +158,7 @@ function List({ who }: { who: string }) {
                 kind.value = k;
               }}
             >
-              {say.peopleKinds[k]}
+              {strings.peopleKinds[k]}
             </button>
           ))}
         </div>
@@ -172,11 +172,11 @@ function List({ who }: { who: string }) {
         />
       )}
       {inRequests || shown.length ? (
-        <ul class="dialogs scroll" {...oneStop}>
+        <ul class="dialogs scroll" {...rovingTabIndex}>
           {inRequests
             ? requests.map((r) => (
                 <li key={r.user_id}>
-                  <Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || say.wantsFriend('')} />
+                  <Row person={person(r.user_id!)} here={r.user_id === who} says={r.text || strings.wantsFriend('')} />
                 </li>
               ))
             : shown.map((p) => (
@@ -184,7 +184,7 @@ function List({ who }: { who: string }) {
                   <Row
                     person={p}
                     here={p.user_id === who}
-                    says={newcomers.value.has(p.user_id) ? say.hasJoined : undefined}
+                    says={newcomers.value.has(p.user_id) ? strings.hasJoined : undefined}
                   />
                 </li>
               ))}
@@ -195,11 +195,11 @@ function List({ who }: { who: string }) {
                 aria-haspopup="dialog"
                 data-item
                 tabIndex={-1}
-                onClick={() => openSheet(Wanting)}
+                onClick={() => openSheet(FollowRequests)}
               >
                 <Icon name="people" />
-                {say.wantToFollow}
-                <span class="faint small">{number(toFollow)}</span>
+                {strings.wantToFollow}
+                <span class="faint small">{formatNumber(toFollow)}</span>
               </button>
             </li>
           )}
@@ -207,9 +207,9 @@ function List({ who }: { who: string }) {
       ) : (
         <div class="nothing grow">
           <Icon name="people" />
-          <h2>{words.length ? t.nothingFound : say.nobodyOf[kind.value]}</h2>
+          <h2>{words.length ? t.nothingFound : strings.nobodyOf[kind.value]}</h2>
           <button class="button main" onClick={find}>
-            {say.findSomebody}
+            {strings.findSomebody}
           </button>
         </div>
       )}
@@ -219,34 +219,34 @@ function List({ who }: { who: string }) {
 
 const Row = ({ person: p, here, says }: { person: Person; here: boolean; says?: string }) => (
   <a href={toPerson(p.user_id)} aria-current={here ? 'true' : undefined} data-item tabIndex={-1}>
-    <PersonFace id={p.user_id} presence />
+    <PersonAvatar id={p.user_id} presence />
     <span class="two">
       <span>
         <b class="name cut" dir="auto">
           {nameOf(p)}
         </b>
-        <Mark of={p} />
+        <UserBadge of={p} />
         {p.friend && (
           <span class="small faint">
             {starred(p) && (
-              <span role="img" aria-label={say.starred}>
+              <span role="img" aria-label={strings.starred}>
                 ★{' '}
               </span>
             )}
-            {say.isFriend}
+            {strings.isFriend}
           </span>
         )}
       </span>
       <span>
         <span class="say cut" dir="auto">
-          {says ? says : p.blocked ? say.isBlocked : whetherThere(p.presence) || (p.username && `@${p.username}`)}
+          {says ? says : p.blocked ? strings.isBlocked : presenceLabel(p.presence) || (p.username && `@${p.username}`)}
         </span>
       </span>
     </span>
   </a>
 );
 
-function One({ id }: { id: string }) {
+function PersonDetails({ id }: { id: string }) {
   const p = person(id);
   const own = id === me.value;
   const back = useRef<HTMLAnchorElement>(null);
@@ -254,7 +254,7 @@ function One({ id }: { id: string }) {
     if (back.current!.checkVisibility()) back.current!.focus();
   }, []); // On a phone the list is gone.
   const direct = directWith(id);
-  useFollowed([id], direct?.conversation_id ?? inCommon(id)[0]?.conversation_id);
+  usePresence([id], direct?.conversation_id ?? commonGroups(id)[0]?.conversation_id);
   return (
     <section class="talk" aria-label={nameOf(p)}>
       <header class="bar">
@@ -269,7 +269,7 @@ function One({ id }: { id: string }) {
         <div class="page about">
           <aside class="seen">
             <div class="card">
-              <Portrait person={p}>
+              <ProfileHeader person={p}>
                 {own && (
                   <a class="button" href={toSettings('profile')}>
                     <Icon name="write" small />
@@ -279,22 +279,22 @@ function One({ id }: { id: string }) {
                 {!own && !p.gone && (
                   <button
                     class="button main"
-                    disabled={!direct && !open.value}
-                    onClick={() => void openDirect(id, inCommon(id)[0]?.conversation_id)}
+                    disabled={!direct && !connected.value}
+                    onClick={() => void openDirect(id, commonGroups(id)[0]?.conversation_id)}
                   >
                     <Icon name="chats" small />
-                    {direct || p.may_write ? t.message : say.sendRequest}
+                    {direct || p.may_write ? t.message : strings.sendRequest}
                   </button>
                 )}
-              </Portrait>
+              </ProfileHeader>
             </div>
           </aside>
           {!own && !p.gone && (
             <div class="sheet">
               <Rows>
-                <Ways id={id} />
+                <PersonActions id={id} />
               </Rows>
-              <InCommon user={id} />
+              <CommonGroups user={id} />
             </div>
           )}
         </div>

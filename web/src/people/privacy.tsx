@@ -3,87 +3,87 @@
 import { assistants } from '../assistant/catalog.ts';
 import { session } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Rows, Switch } from '../ui/rows.tsx';
+import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
-import { own } from '../location/state.ts';
-import { offered } from '../nearby/state.ts';
-import { number } from '../i18n/all.ts';
+import { ownShares } from '../location/state.ts';
+import { nearbyEnabled } from '../nearby/state.ts';
+import { formatNumber } from '../i18n/all.ts';
 import { language } from '../i18n/index.ts';
 import { purposes } from '../translate/state.ts';
 import { isMinor } from './report-age.tsx';
-import { Befriending } from './friend-policy.tsx';
-import { blocked, Blocked } from './blocked.tsx';
-import { way, wayOf } from './friends.ts';
+import { FriendPolicySheet } from './friend-policy.tsx';
+import { blocked, BlockedUsers } from './blocked.tsx';
+import { friendPolicy, friendPolicyOf } from './friends.ts';
 import { HiddenChats } from './hidden.tsx';
-import { ruling } from './rule.tsx';
-import { reaching, ruleFor, seeing, sharing, type Chosen, type Ruled } from './rules.ts';
+import { ruleSheet } from './rule.tsx';
+import { contactActions, ruleFor, visibilityActions, sharesReadReceipts, type RuleAudience, type PrivacyAction } from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
-import { say as ofRights } from '../legal/strings.ts';
+import { strings as ofRights } from '../legal/strings.ts';
 import { FrequentSetting } from '../search/frequent.tsx';
 import { nameOf, person } from '../store/state.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export { Looks } from './profile-preview.tsx';
-export { ruling };
+export { ProfilePreview } from './profile-preview.tsx';
+export { ruleSheet };
 
 export function Privacy() {
   const wards = useWards();
   return (
     <>
-      <p class="soft">{say.atOnce}</p>
-      <h2>{say.whoCanSee}</h2>
+      <p class="soft">{strings.atOnce}</p>
+      <h2>{strings.whoCanSee}</h2>
       <Rows>
-        {seeing.filter(applies).map((act) => (
+        {visibilityActions.filter(applies).map((act) => (
           <Rule key={act} act={act} />
         ))}
         <Switch
-          name={say.readReceipts}
-          hint={say.readReceiptsSays}
-          on={sharing.value}
-          set={(on) => void sharing.does('Receipts.SetSharing', { on }).catch(() => {})}
+          name={strings.readReceipts}
+          hint={strings.readReceiptsSays}
+          on={sharesReadReceipts.value}
+          set={(on) => void sharesReadReceipts.does('Receipts.SetSharing', { on }).catch(() => {})}
         />
       </Rows>
-      <h2>{say.whoCanReach}</h2>
+      <h2>{strings.whoCanReach}</h2>
       <Rows>
-        {reaching.map((act) => (
+        {contactActions.map((act) => (
           <Rule key={act} act={act} />
         ))}
-        <Way
-          name={say.befriend}
+        <LinkRow
+          name={strings.befriend}
           hint=""
-          value={way.value ? say.ways[wayOf(way.value)].name : ''}
-          open={way.value && (() => openSheet(Befriending))}
+          value={friendPolicy.value ? strings.ways[friendPolicyOf(friendPolicy.value)].name : ''}
+          open={friendPolicy.value && (() => openSheet(FriendPolicySheet))}
         />
-        <Way
-          name={say.blocked}
-          hint={say.blockedWhat}
-          value={blocked.value.length ? number(blocked.value.length) : ''}
-          open={() => openSheet(Blocked)}
+        <LinkRow
+          name={strings.blocked}
+          hint={strings.blockedWhat}
+          value={blocked.value.length ? formatNumber(blocked.value.length) : ''}
+          open={() => openSheet(BlockedUsers)}
         />
-        <Way name={say.hiddenChats} hint={say.hiddenWhat} value="" open={() => openSheet(HiddenChats)} />
+        <LinkRow name={strings.hiddenChats} hint={strings.hiddenWhat} value="" open={() => openSheet(HiddenChats)} />
         {wards && (
-          <Way
-            name={say.allowChild}
-            hint={say.allowChildHint}
-            value={wards.length ? number(wards.length) : ''}
+          <LinkRow
+            name={strings.allowChild}
+            hint={strings.allowChildHint}
+            value={wards.length ? formatNumber(wards.length) : ''}
             open={() => openSheet(Wards)}
           />
         )}
         {guardian.value && (
-          <Way
+          <LinkRow
             name={ofRights.yourGuardian}
-            hint={say.yourGuardianHint}
+            hint={strings.yourGuardianHint}
             value={nameOf(person(guardian.value))}
             open={() => openSheet(Guardian)}
           />
         )}
       </Rows>
       <FrequentSetting />
-      <h2>{say.beyond}</h2>
+      <h2>{strings.beyond}</h2>
       <Rows>
         <li>
           <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
-            <Name name={say.processors} hint={say.processorsWhat} />
+            <RowLabel name={strings.processors} hint={strings.processorsWhat} />
             <span class="value">
               <Icon name="next" small />
             </span>
@@ -95,49 +95,49 @@ export function Privacy() {
 }
 
 /** applies says whether this server has what a rule is about. */
-const applies = (act: Ruled) =>
+const applies = (act: PrivacyAction) =>
   act === 'SEE_LIVE'
-    ? own.value.max_seconds
+    ? ownShares.value.max_seconds
     : act === 'SHOW_TO_ASSISTANT'
       ? assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription')
-      : act !== 'SEE_NEARBY' || offered.value;
+      : act !== 'SEE_NEARBY' || nearbyEnabled.value;
 
-function Rule({ act }: { act: Ruled }) {
+function Rule({ act }: { act: PrivacyAction }) {
   const rule = ruleFor(act);
-  const audience = rule?.audience as Chosen | undefined;
-  const { name, hint } = say.acts[act];
+  const audience = rule?.audience as RuleAudience | undefined;
+  const { name, hint } = strings.acts[act];
   const means =
     audience === 'EVERYBODY'
       ? ''
       : act !== 'SEND_MESSAGE' && act !== 'INVITE'
         ? hint
         : audience === 'NOBODY'
-          ? say.noNewcomers
+          ? strings.noNewcomers
           : isMinor()
-            ? say.nobodyElse
+            ? strings.nobodyElse
             : hint;
   return (
-    <Way
+    <LinkRow
       name={name}
-      hint={rule?.exceptions ? say.exceptions(rule.exceptions) : means}
-      value={audience ? say.audiences[audience].name : ''}
-      open={audience && (() => openSheet(ruling(act)))}
+      hint={rule?.exceptions ? strings.exceptions(rule.exceptions) : means}
+      value={audience ? strings.audiences[audience].name : ''}
+      open={audience && (() => openSheet(ruleSheet(act)))}
     />
   );
 }
 
-interface Leads {
+interface LinkRowProps {
   name: string;
   hint: string;
   value: string;
   open?: () => void;
 }
 
-/** Way is a row that leads to more. Until the server has said how it is, it leads nowhere. */
-const Way = ({ name, hint, value, open }: Leads) => (
+/** LinkRow is a row that leads to more. Until the server has said how it is, it leads nowhere. */
+const LinkRow = ({ name, hint, value, open }: LinkRowProps) => (
   <li>
     <button class="wide" aria-haspopup="dialog" disabled={!open} onClick={open}>
-      <Name name={name} hint={hint} />
+      <RowLabel name={name} hint={hint} />
       <span class="value">
         {value}
         <Icon name="next" small />

@@ -3,19 +3,19 @@
 import { useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { age } from './minor.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 export * from './minor.ts';
 
-export const TooYoung = ({ id }: { id: string }) =>
+export const ReportUnderage = ({ id }: { id: string }) =>
   age.value.asked ? (
     <li>
       <button class="wide" onClick={() => openSheet(reporting(id))}>
         <Icon name="flag" />
-        {say.reportAge}
+        {strings.reportAge}
       </button>
     </li>
   ) : null;
@@ -25,7 +25,7 @@ const reporting = (user_id: string) => () => {
   const send = (e: Event) => {
     e.preventDefault();
     state.value = 'sending';
-    post('Ages.Report', { user_id, reason: reason.value.trim() }).then(
+    enqueue('Ages.Report', { user_id, reason: reason.value.trim() }).then(
       () => {
         state.value = 'sent';
       },
@@ -35,26 +35,26 @@ const reporting = (user_id: string) => () => {
     ); // The page shows the server's sentence.
   };
   return (
-    <Sheet title={say.reportAge}>
+    <Sheet title={strings.reportAge}>
       {state.value === 'sent' ? (
         <>
           <p class="soft pad" role="status">
-            {say.ageReported}
+            {strings.ageReported}
           </p>
           <footer class="ends">
             <button class="button main" autofocus onClick={closeSheet}>
-              {say.done}
+              {strings.done}
             </button>
           </footer>
         </>
       ) : (
         <form class="form" onSubmit={send}>
-          <p class="small soft">{say.reportAgeSays(nameOf(person(user_id)))}</p>
+          <p class="small soft">{strings.reportAgeSays(nameOf(person(user_id)))}</p>
           <label class="field">
             <input
               autofocus
-              placeholder={say.howYouKnow}
-              aria-label={say.howYouKnow}
+              placeholder={strings.howYouKnow}
+              aria-label={strings.howYouKnow}
               dir="auto"
               autocomplete="off"
               value={reason.value}
@@ -65,7 +65,7 @@ const reporting = (user_id: string) => () => {
           </label>
           <footer class="ends">
             <button class="button main" disabled={!reason.value.trim() || state.value === 'sending'}>
-              {say.report}
+              {strings.report}
             </button>
           </footer>
         </form>

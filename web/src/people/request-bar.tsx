@@ -4,16 +4,16 @@
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { focusLog } from '../messages/actions.tsx';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
-import { change, nameOf, person } from '../store/state.ts';
-import { forget, soon } from '../store/sync.ts';
-import { askBlock, unblock } from './actions.tsx';
+import { enqueue } from '../store/outbox.ts';
+import { updateDialog, nameOf, person } from '../store/state.ts';
+import { dropConversation, scheduleSync } from '../store/sync.ts';
+import { confirmBlock, unblock } from './actions.tsx';
 import { t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export function Side({ dialog: d }: { dialog: Dialog }) {
+export function RequestBar({ dialog: d }: { dialog: Dialog }) {
   const peer = d.peer!;
   const name = nameOf(person(peer));
   const { gone } = person(peer);
@@ -22,7 +22,7 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
       <div class="side-note" role="note">
         <p>
           <Icon name="block" small />
-          {gone ? name : say.youBlocked(name)}
+          {gone ? name : strings.youBlocked(name)}
         </p>
         <span>
           {!gone && (
@@ -32,9 +32,9 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
           )}
           <button
             class="button bad"
-            onClick={() => confirm(say.deleteChat, say.deleteChatSays, t.delete, () => decline(d))}
+            onClick={() => confirm(strings.deleteChat, strings.deleteChatSays, t.delete, () => decline(d))}
           >
-            {say.deleteChat}
+            {strings.deleteChat}
           </button>
         </span>
       </div>
@@ -43,16 +43,16 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
   return (
     <div class="side-note" role="note">
       <p>
-        <b>{say.wantsToWrite(name)}</b> <span class="soft">{say.seesNothing}</span>
+        <b>{strings.wantsToWrite(name)}</b> <span class="soft">{strings.seesNothing}</span>
       </p>
       <span>
         <button class="button main" onClick={() => accept(d)}>
-          {say.accept}
+          {strings.accept}
         </button>
         <button class="button" onClick={() => askDecline(d)}>
           {t.decline}
         </button>
-        <button class="button bad" onClick={() => askBlock(peer)}>
+        <button class="button bad" onClick={() => confirmBlock(peer)}>
           {t.block}
         </button>
       </span>
@@ -62,16 +62,16 @@ export function Side({ dialog: d }: { dialog: Dialog }) {
 
 function accept(d: Dialog) {
   const conversation_id = d.conversation_id!;
-  change(conversation_id, (old) => ({ ...old, side: undefined }));
+  updateDialog(conversation_id, (old) => ({ ...old, side: undefined }));
   focusLog();
-  post('Directs.Accept', { conversation_id }).catch(soon);
+  enqueue('Directs.Accept', { conversation_id }).catch(scheduleSync);
 }
 
 const askDecline = (d: Dialog) =>
-  confirm(say.declineAsk(nameOf(person(d.peer!))), say.declineSays, t.decline, () => decline(d));
+  confirm(strings.declineAsk(nameOf(person(d.peer!))), strings.declineSays, t.decline, () => decline(d));
 
 function decline(d: Dialog) {
-  go('#/');
-  forget(d.conversation_id!);
-  post('Directs.Decline', { conversation_id: d.conversation_id! }).catch(soon);
+  navigate('#/');
+  dropConversation(d.conversation_id!);
+  enqueue('Directs.Decline', { conversation_id: d.conversation_id! }).catch(scheduleSync);
 }

@@ -2,23 +2,23 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { SetPrivacyExceptionRequestRule, PrivacyException } from '../api/types.gen.ts';
-import { picking } from '../groups/people-picker.tsx';
+import { peoplePickerSheet } from '../groups/people-picker.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { isUnder16 } from './report-age.tsx';
-import { audiences, choose, ruleFor, rules, type Ruled } from './rules.ts';
-import { say } from './strings.ts';
+import { audiences, setAudience, ruleFor, rules, type PrivacyAction } from './rules.ts';
+import { strings } from './strings.ts';
 
 /** So many exceptions are listed. Who has more has chosen the wrong audience. */
 const listed = 200;
 
-/** ruling returns the sheet for a rule. */
-export const ruling = (act: Ruled) => () => {
+/** ruleSheet returns the sheet for a rule. */
+export const ruleSheet = (act: PrivacyAction) => () => {
   const exceptions = useSignal<readonly PrivacyException[] | undefined>(undefined);
   const count = ruleFor(act)?.exceptions;
   const ask = () =>
@@ -29,8 +29,8 @@ export const ruling = (act: Ruled) => () => {
       () => {},
     );
   useEffect(() => {
-    if (open.value) void ask();
-  }, [open.value, count]);
+    if (connected.value) void ask();
+  }, [connected.value, count]);
   const except = (user_ids: readonly string[], rule: SetPrivacyExceptionRequestRule) => {
     const others = (exceptions.value ?? []).filter((e) => !user_ids.includes(e.user_id!));
     exceptions.value =
@@ -42,18 +42,18 @@ export const ruling = (act: Ruled) => () => {
   const now = ruleFor(act)?.audience;
   const part = (allowed: boolean) => (
     <Exceptions
-      title={allowed ? say.always : say.never}
+      title={allowed ? strings.always : strings.never}
       people={exceptions.value?.filter((e) => Boolean(e.allowed) === allowed).map((e) => e.user_id!)}
       drop={(id) => except([id], 'RULE_UNSPECIFIED')}
       add={() =>
         openSheet(
-          picking({
-            title: `${say.acts[act].name}: ${allowed ? say.always : say.never}`,
+          peoplePickerSheet({
+            title: `${strings.acts[act].name}: ${allowed ? strings.always : strings.never}`,
             action: t.add,
-            back: ruling(act),
+            back: ruleSheet(act),
             done: (ids) => {
               except(ids, allowed ? 'ALLOWED' : 'REFUSED');
-              openSheet(ruling(act));
+              openSheet(ruleSheet(act));
             },
           }),
         )
@@ -61,18 +61,18 @@ export const ruling = (act: Ruled) => () => {
     />
   );
   return (
-    <Sheet title={say.acts[act].name}>
+    <Sheet title={strings.acts[act].name}>
       <div class="scroll">
-        <p class="pad small soft">{say.acts[act].says}</p>
+        <p class="pad small soft">{strings.acts[act].says}</p>
         <ul class="rows">
           {audiences.slice(isUnder16() ? audiences.indexOf('CONTACTS') : 0).map((a) => (
             <Radio
               key={a}
               group={act}
-              name={say.audiences[a].name}
-              hint={act === 'SEE_NEARBY' && a === 'ACQUAINTED' ? say.directOnly : say.audiences[a].says}
+              name={strings.audiences[a].name}
+              hint={act === 'SEE_NEARBY' && a === 'ACQUAINTED' ? strings.directOnly : strings.audiences[a].says}
               on={now === a}
-              choose={() => choose(act, a)}
+              choose={() => setAudience(act, a)}
             />
           ))}
         </ul>
@@ -81,21 +81,21 @@ export const ruling = (act: Ruled) => () => {
       </div>
       <footer class="ends">
         <button class="button main" onClick={closeSheet}>
-          {say.done}
+          {strings.done}
         </button>
       </footer>
     </Sheet>
   );
 };
 
-interface Listed {
+interface ExceptionsProps {
   title: string;
   people?: readonly string[];
   add: () => void;
   drop: (id: string) => void;
 }
 
-const Exceptions = ({ title, people, add, drop }: Listed) => (
+const Exceptions = ({ title, people, add, drop }: ExceptionsProps) => (
   <section class="except" aria-label={title}>
     <h3>{title}</h3>
     <ul class="chosen">
@@ -112,7 +112,7 @@ const Exceptions = ({ title, people, add, drop }: Listed) => (
       <li>
         <button class="chip" onClick={add}>
           <Icon name="plus" small />
-          {say.addPeople}
+          {strings.addPeople}
         </button>
       </li>
     </ul>

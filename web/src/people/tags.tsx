@@ -2,11 +2,11 @@
 
 import { useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Switch } from '../ui/rows.tsx';
+import { RowLabel, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
 import { allTags, friendOf, tag } from './friends.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const [maxTags, maxTagChars] = [10, 32]; // As on the server.
 
@@ -16,7 +16,7 @@ export function Tags({ id }: { id: string }) {
     <li>
       <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(tagging(id))}>
         <Icon name="star" />
-        <Name name={say.starAndTags} hint={[...(starred ? ['★'] : []), ...tags].join(' · ')} />
+        <RowLabel name={strings.starAndTags} hint={[...(starred ? ['★'] : []), ...tags].join(' · ')} />
       </button>
     </li>
   );
@@ -47,11 +47,11 @@ const tagging = (id: string) => () => {
     tag(id, starred.value, all);
   };
   return (
-    <Sheet title={say.starAndTags}>
+    <Sheet title={strings.starAndTags}>
       <ul class="rows">
         <Switch
-          name={say.starred}
-          hint={say.starredSays}
+          name={strings.starred}
+          hint={strings.starredSays}
           on={starred.value}
           set={(on) => {
             starred.value = on;
@@ -59,12 +59,12 @@ const tagging = (id: string) => () => {
         />
       </ul>
       <form class="form" onSubmit={keep}>
-        <p class="small soft">{say.tagsSay}</p>
+        <p class="small soft">{strings.tagsSay}</p>
         <TagChips on={(one) => chosen.value.includes(one)} turn={turn} />
         <label class="field">
           <input
-            placeholder={say.newTags}
-            aria-label={say.newTags}
+            placeholder={strings.newTags}
+            aria-label={strings.newTags}
             dir="auto"
             autocomplete="off"
             value={typed.value}
@@ -74,7 +74,7 @@ const tagging = (id: string) => () => {
           />
         </label>
         <p class="small wrong" role="alert">
-          {!fit && say.tagsFit(maxTags, maxTagChars)}
+          {!fit && strings.tagsFit(maxTags, maxTagChars)}
         </p>
         <footer class="ends">
           <button class="button main" disabled={!fit}>
@@ -89,7 +89,7 @@ const tagging = (id: string) => () => {
 /** TagChips are all tags that the person has given to anybody. */
 export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (tag: string) => void }) =>
   allTags.value.length ? (
-    <div class="chosen tags" role="group" aria-label={say.tags}>
+    <div class="chosen tags" role="group" aria-label={strings.tags}>
       {allTags.value.map((one) => (
         <button
           type="button"

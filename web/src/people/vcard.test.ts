@@ -1,26 +1,26 @@
 import { expect, test } from 'vitest';
-import { bookOf, cardsIn, most } from './vcard.ts';
+import { bookOf, parseVCards, maxCards } from './vcard.ts';
 
 const file = (...cards: string[]) => cards.map((c) => `BEGIN:VCARD\r\nVERSION:3.0\r\n${c}\r\nEND:VCARD\r\n`).join('');
 
 test('names and numbers are read, and nothing else', () => {
   expect(
-    cardsIn(
+    parseVCards(
       file(
         'N:Lindqvist;Ann;;;\r\nTEL;TYPE=CELL:+46 70 123 45 67\r\nitem1.TEL:+46 8 1234567\r\nEMAIL:ann@example.org\r\nNOTE:a secret',
       ),
     ),
   ).toEqual([{ first: 'Ann', last: 'Lindqvist', numbers: ['+46 70 123 45 67', '+46 8 1234567'] }]);
-  expect(cardsIn(file('FN:The harbour\r\nTEL;VALUE=uri:tel:+46-8-7654321', 'FN:Without a number'))).toEqual([
+  expect(parseVCards(file('FN:The harbour\r\nTEL;VALUE=uri:tel:+46-8-7654321', 'FN:Without a number'))).toEqual([
     { first: 'The harbour', last: '', numbers: ['+46-8-7654321'] },
   ]);
 });
 
 test('old phones, folded lines and signs that mean something else are understood', () => {
   expect(
-    cardsIn(file('N;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:M=C3=BCller;J=C3=\r\n=BCrgen;;;\r\nTEL:+491511')),
+    parseVCards(file('N;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:M=C3=BCller;J=C3=\r\n=BCrgen;;;\r\nTEL:+491511')),
   ).toEqual([{ first: 'Jürgen', last: 'Müller', numbers: ['+491511'] }]);
-  expect(cardsIn(file('N:Lee\\; Sons\\, Ltd;A\r\n nn\r\nTEL:+491511'))).toEqual([
+  expect(parseVCards(file('N:Lee\\; Sons\\, Ltd;A\r\n nn\r\nTEL:+491511'))).toEqual([
     { first: 'Ann', last: 'Lee; Sons, Ltd', numbers: ['+491511'] },
   ]);
 });
@@ -37,8 +37,8 @@ test('a file that is no address book, or only a part of one, breaks nothing', ()
     '='.repeat(100_000),
     '%E0%A4%A;QUOTED-PRINTABLE:=E0',
   ])
-    expect(cardsIn(broken)).toEqual([]);
-  expect(cardsIn(`BEGIN:VCARD\nN:Cut;Off\nTEL:+4912\n${file('FN:Whole\r\nTEL:+491511')}`)).toEqual([
+    expect(parseVCards(broken)).toEqual([]);
+  expect(parseVCards(`BEGIN:VCARD\nN:Cut;Off\nTEL:+4912\n${file('FN:Whole\r\nTEL:+491511')}`)).toEqual([
     { first: 'Whole', last: '', numbers: ['+491511'] },
   ]);
 });
@@ -63,7 +63,7 @@ test('what cannot be sent is counted', () => {
 });
 
 test('long names are cut, and a huge book is read at once', () => {
-  expect(cardsIn(file(`N:;${'😀'.repeat(100)}\r\nTEL:+491511`))[0]!.first).toBe('😀'.repeat(64));
+  expect(parseVCards(file(`N:;${'😀'.repeat(100)}\r\nTEL:+491511`))[0]!.first).toBe('😀'.repeat(64));
   const huge = file(...Array.from({ length: 100_000 }, (_, i) => `FN:Somebody ${i}\r\nTEL:+49151${i + 1_000_000}`));
-  expect(bookOf(cardsIn(huge), '').contacts.length).toBe(most);
+  expect(bookOf(parseVCards(huge), '').contacts.length).toBe(maxCards);
 });

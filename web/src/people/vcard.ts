@@ -9,15 +9,15 @@ export interface Card {
   numbers: string[];
 }
 
-/** most is how many people are read: the server keeps no more for anybody. */
-export const most = 5000;
+/** maxCards is how many people are read: the server keeps no more for anybody. */
+export const maxCards = 5000;
 
-/** cardsIn returns who has a phone number. Everything else in the file is left out. */
-export function cardsIn(file: string): Card[] {
+/** parseVCards returns who has a phone number. Everything else in the file is left out. */
+export function parseVCards(file: string): Card[] {
   const cards: Card[] = [];
   let card: (Card & { whole: string }) | undefined;
   for (const line of linesOf(file)) {
-    if (cards.length === most) break;
+    if (cards.length === maxCards) break;
     const colon = line.indexOf(':');
     const [name = '', ...settings] = line
       .slice(0, colon)
@@ -30,9 +30,9 @@ export function cardsIn(file: string): Card[] {
     else if (name === 'N')
       [card.last = '', card.first = ''] = value()
         .split(/(?<!\\);/)
-        .map(plain);
-    else if (name === 'FN') card.whole = plain(value());
-    else if (name === 'TEL') card.numbers.push(plain(value()).replace(/^tel:/i, ''));
+        .map(cleanName);
+    else if (name === 'FN') card.whole = cleanName(value());
+    else if (name === 'TEL') card.numbers.push(cleanName(value()).replace(/^tel:/i, ''));
     else if (name === 'END') {
       const { first, last, numbers, whole } = card;
       if (numbers.length) cards.push({ first: first || last ? first : whole, last, numbers });
@@ -63,8 +63,8 @@ function wordsOf(value: string, settings: string[]): string {
 /** The longest name that every server takes, in characters. */
 const longest = 64;
 
-/** plain is a name as the server takes it. */
-export const plain = (value: string) =>
+/** cleanName is a name as the server takes it. */
+export const cleanName = (value: string) =>
   [
     ...value
       .replace(/\\n/gi, ' ')

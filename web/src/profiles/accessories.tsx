@@ -3,12 +3,12 @@
 import { useSignal } from '@preact/signals';
 import type { Accessory, ListAccessoriesResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Name, Rows } from '../ui/rows.tsx';
+import { RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { mine, type Deed } from '../store/resource.ts';
-import { date, moment, t } from '../i18n/all.ts';
+import { userResource, type Action } from '../store/resource.ts';
+import { formatDate, formatDateTime, t } from '../i18n/all.ts';
 
-function after(there: ListAccessoriesResponse, { method, request }: Deed): ListAccessoriesResponse {
+function after(there: ListAccessoriesResponse, { method, request }: Action): ListAccessoriesResponse {
   if (method === 'Accessories.Unpair')
     return { ...there, accessories: there.accessories?.filter((a) => a.id !== request.id) };
   if (method === 'Accessories.Rename')
@@ -19,7 +19,7 @@ function after(there: ListAccessoriesResponse, { method, request }: Deed): ListA
   return there;
 }
 
-const paired = mine<ListAccessoriesResponse>({
+const paired = userResource<ListAccessoriesResponse>({
   key: 'accessories',
   first: {},
   after,
@@ -38,7 +38,7 @@ export function Accessories() {
   const row = (name: string, hint: string, sheet: typeof Log) => (
     <li>
       <button class="wide" aria-haspopup="dialog" onClick={() => openSheet(sheet)}>
-        <Name name={name} hint={hint} />
+        <RowLabel name={name} hint={hint} />
         <span class="value">
           <Icon name="next" small />
         </span>
@@ -50,7 +50,7 @@ export function Accessories() {
       <h2>{t.accessories}</h2>
       <Rows>
         {accessories.map((a) =>
-          row(a.name!, `${t.accessoryDid.PAIRED} · ${date(a.at!)}`, () => <Edit accessory={a} />),
+          row(a.name!, `${t.accessoryDid.PAIRED} · ${formatDate(a.at!)}`, () => <Edit accessory={a} />),
         )}
         {row(t.accessoryLog, t.accessoryLogSays, Log)}
       </Rows>
@@ -105,8 +105,8 @@ const Log = () => (
     <ul class="rows scroll" tabIndex={0}>
       {paired.value.log?.map((e) => (
         <li>
-          <Name name={e.name!} hint={t.accessoryDid[e.what!]} />
-          <time class="small soft">{moment(e.at!)}</time>
+          <RowLabel name={e.name!} hint={t.accessoryDid[e.what!]} />
+          <time class="small soft">{formatDateTime(e.at!)}</time>
         </li>
       ))}
     </ul>

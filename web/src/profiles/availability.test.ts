@@ -1,22 +1,22 @@
 import { expect, test, vi } from 'vitest';
-import { latest, standing } from './availability.ts';
+import { debounceLatest, checkUsername } from './availability.ts';
 
 const refuse = (code: string) => () => Promise.reject(Object.assign(new Error('a sentence'), { code }));
 
 test('a name is mine, taken, free, wrong, or nobody knows', async () => {
-  expect(await standing('maya', 'ann', async () => ({ user_id: 'ann' }))).toEqual({ is: 'mine' });
-  expect(await standing('maya', 'ann', async () => ({ user_id: 'bob' }))).toEqual({ is: 'taken' });
-  expect(await standing('maya', 'ann', refuse('not_found'))).toEqual({ is: 'free' });
-  expect(await standing('m', 'ann', refuse('invalid'))).toEqual({ is: 'wrong', why: 'a sentence' });
-  expect(await standing('maya', 'ann', refuse('lost'))).toEqual({ is: 'unknown' });
-  expect(await standing('', 'ann', refuse('invalid'))).toEqual({ is: 'empty' });
+  expect(await checkUsername('maya', 'ann', async () => ({ user_id: 'ann' }))).toEqual({ is: 'mine' });
+  expect(await checkUsername('maya', 'ann', async () => ({ user_id: 'bob' }))).toEqual({ is: 'taken' });
+  expect(await checkUsername('maya', 'ann', refuse('not_found'))).toEqual({ is: 'free' });
+  expect(await checkUsername('m', 'ann', refuse('invalid'))).toEqual({ is: 'wrong', why: 'a sentence' });
+  expect(await checkUsername('maya', 'ann', refuse('lost'))).toEqual({ is: 'unknown' });
+  expect(await checkUsername('', 'ann', refuse('invalid'))).toEqual({ is: 'empty' });
 });
 
 test('only the last question is answered, however late the others are', async () => {
   vi.useFakeTimers();
   const open = new Map<string, (answer: string) => void>();
   const answers: string[] = [];
-  const ask = latest(
+  const ask = debounceLatest(
     (q: string) => new Promise<string>((resolve) => open.set(q, resolve)),
     (a) => answers.push(a),
     200,

@@ -1,20 +1,20 @@
 // Whether somebody can have a username. The server knows the rules, and says them.
 
-import type { Refused } from '../api/socket.ts';
+import type { ApiError } from '../api/socket.ts';
 
-export type Standing = { is: 'empty' | 'mine' | 'free' | 'taken' } | { is: 'wrong'; why: string } | { is: 'unknown' }; // There is no connection.
+export type Availability = { is: 'empty' | 'mine' | 'free' | 'taken' } | { is: 'wrong'; why: string } | { is: 'unknown' }; // There is no connection.
 
-/** standing asks who has a name. */
-export async function standing(
+/** checkUsername asks who has a name. */
+export async function checkUsername(
   name: string,
   me: string,
   find: (username: string) => Promise<{ user_id?: string }>,
-): Promise<Standing> {
+): Promise<Availability> {
   if (!name) return { is: 'empty' };
   try {
     return { is: (await find(name)).user_id === me ? 'mine' : 'taken' };
   } catch (e) {
-    const { code, message } = e as Refused;
+    const { code, message } = e as ApiError;
     return code === 'not_found'
       ? { is: 'free' }
       : code === 'invalid'
@@ -23,8 +23,8 @@ export async function standing(
   }
 }
 
-/** latest calls back with the answer to the last question only, and asks when there was no other for a moment. */
-export function latest<Q, A>(ask: (question: Q) => Promise<A>, answered: (answer: A) => void, moment: number) {
+/** debounceLatest calls back with the answer to the last question only, and asks when there was no other for a moment. */
+export function debounceLatest<Q, A>(ask: (question: Q) => Promise<A>, answered: (answer: A) => void, moment: number) {
   let last = 0;
   return (question: Q) => {
     const mine = ++last;

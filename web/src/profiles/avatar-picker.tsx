@@ -1,7 +1,7 @@
-// Pictures to choose from: a photo of the person's own, or one of the drawings that come with Kith.
+// Images to choose from: a photo of the person's own, or one of the drawings that come with Kith.
 
-import { askFor } from '../files/picker.ts';
-import { Face } from '../ui/avatar.tsx';
+import { openFilePicker } from '../files/picker.ts';
+import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';
@@ -36,16 +36,16 @@ const drawings = [
   'library',
 ].map((name) => `/art/${name}.svg`);
 
-export function Pictures() {
+export function AvatarPicker() {
   const now = person(me.value);
   const choose = (avatar: string) => {
     closeSheet();
     void updateProfile({ avatar }).catch(() => {}); // The refusal is on the screen.
   };
   const upload = () =>
-    askFor('image/*', false, async ([photo]) => (await import('../files/crop.tsx')).cropAvatar(photo!));
+    openFilePicker('image/*', false, async ([photo]) => (await import('../files/crop.tsx')).cropAvatar(photo!));
   return (
-    <Sheet title={t.choosePicture}>
+    <Sheet title={t.chooseAvatar}>
       <p class="pad">
         <button class="button" onClick={upload}>
           <Icon name="photo" small />
@@ -53,12 +53,12 @@ export function Pictures() {
         </button>
       </p>
       <div class="pictures scroll">
-        <button aria-pressed={!now.avatar} aria-label={t.noPicture} onClick={() => choose('')}>
-          <Face id={me.value} name={nameOf(now)} size={64} />
+        <button aria-pressed={!now.avatar} aria-label={t.noImage} onClick={() => choose('')}>
+          <Avatar id={me.value} name={nameOf(now)} size={64} />
         </button>
         {drawings.map((d, i) => (
-          <button key={d} aria-pressed={now.avatar === d} aria-label={t.pictureNumber(i + 1)} onClick={() => choose(d)}>
-            <Face id={d} name="" picture={d} size={64} />
+          <button key={d} aria-pressed={now.avatar === d} aria-label={t.avatarNumber(i + 1)} onClick={() => choose(d)}>
+            <Avatar id={d} name="" image={d} size={64} />
           </button>
         ))}
       </div>

@@ -2,21 +2,21 @@
 
 import { signal } from '@preact/signals';
 import type { DeviceItem } from '../api/types.gen.ts';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { post } from '../store/outbox.ts';
-import { hear } from '../store/sync.ts';
-import { clock, moment, t } from '../i18n/all.ts';
+import { enqueue } from '../store/outbox.ts';
+import { onEvent } from '../store/sync.ts';
+import { formatTime, formatDateTime, t } from '../i18n/all.ts';
 import { Accessories } from './accessories.tsx';
 import { signOut } from './storage.tsx';
 
 /** devices are where the person is signed in, this one first, then the latest; undefined: not known yet. */
 export const devices = signal<readonly DeviceItem[] | undefined>(undefined);
 
-export async function askDevices() {
+export async function fetchDevices() {
   try {
     devices.value = sorted((await call('Devices.List', {})).devices ?? [], here());
   } catch {
@@ -24,14 +24,14 @@ export async function askDevices() {
   }
 }
 
-hear((event) => {
+onEvent((event) => {
   if (
     event.type === 'Connected' ||
     event.type === 'DeviceAdded' ||
     event.type === 'DeviceForgotten' ||
     event.type === 'DeviceSignedOut'
   )
-    void askDevices();
+    void fetchDevices();
 });
 
 const here = () => session()?.device;
@@ -51,7 +51,7 @@ function send(which: { device_id: string } | { all_others: true }) {
   devices.value = devices.value?.filter(
     (d) => d.device_id === here() || ('device_id' in which && d.device_id !== which.device_id),
   );
-  post('Devices.SignOut', which).catch(askDevices);
+  enqueue('Devices.SignOut', which).catch(fetchDevices);
 }
 
 export function Devices() {
@@ -70,7 +70,7 @@ export function Devices() {
           </Rows>
         </>
       )}
-      {!devices.value && !open.value && <p class="soft below">{t.devicesUnknown}</p>}
+      {!devices.value && !connected.value && <p class="soft below">{t.devicesUnknown}</p>}
       {others.length > 0 && (
         <>
           <h2>{t.otherDevices}</h2>
@@ -107,7 +107,7 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
         <br />
         <span class="small soft">
           {[d.app, d.city].map((part) => part && `${part} · `)}
-          {at && <time>{t.connected(`${moment(at)}–${clock(at + hour)}`)}</time>}
+          {at && <time>{t.connected(`${formatDateTime(at)}–${formatTime(at + hour)}`)}</time>}
         </span>
       </span>
       <button class="button little" onClick={out}>

@@ -1,7 +1,7 @@
 // How Kith looks on this device: light or dark, and in which language.
 
 import { Radio, Rows } from '../ui/rows.tsx';
-import { language, languages, speak, t, type Language as Tongue } from '../i18n/all.ts';
+import { language, languages, setLanguage, t, type Language as Tongue } from '../i18n/all.ts';
 import { setTheme, theme, type Theme } from './appearance.ts';
 
 export const Appearance = () => (
@@ -28,7 +28,7 @@ export const Language = () => (
           name={languages[k]}
           lang={k}
           on={language.value === k}
-          choose={() => void speak(k)}
+          choose={() => void setLanguage(k)}
         />
       ))}
     </Rows>

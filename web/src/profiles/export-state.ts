@@ -3,10 +3,10 @@
 import { effect } from '@preact/signals';
 import type { GetExportResponse } from '../api/types.gen.ts';
 import { session } from '../api/session.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 
-/** copy says when it can be downloaded, or when the next one can be asked for. */
-export const copy = mine<GetExportResponse>({
+/** exportState says when it can be downloaded, or when the next one can be asked for. */
+export const exportState = userResource<GetExportResponse>({
   key: 'copy',
   first: {},
   events: ['ExportRequested', 'ExportStopped', 'ExportDownloaded'],
@@ -25,8 +25,8 @@ function answered(): string | null {
   }
 }
 
-/** answer keeps the warning that is shown from coming back. Closing the page does not. */
-export function answer() {
+/** dismissExportWarning keeps the warning that is shown from coming back. Closing the page does not. */
+export function dismissExportWarning() {
   try {
     localStorage.setItem(place, shown);
   } catch {
@@ -35,13 +35,13 @@ export function answer() {
 }
 
 effect(() => {
-  const { times, operator_at: operator } = copy.value;
+  const { times, operator_at: operator } = exportState.value;
   const stranger = times && times.device_id !== session()?.device;
   const news = `${stranger ? times.from : ''} ${operator ?? ''}`;
   if ((stranger || operator) && news !== shown && news !== answered()) {
     shown = news;
     void import('../legal/data-export.tsx').then((m) =>
-      stranger ? m.askedElsewhere(times) : m.takenByOperator(operator!),
+      stranger ? m.warnOfExport(times) : m.warnOfOperatorExport(operator!),
     );
   }
 });

@@ -7,8 +7,8 @@ const known = () => Object.entries(t.genders);
 /** genderOf says it in the language of the page, if it is one of the known words. */
 export const genderOf = (said: string) => known().find(([word]) => word === said)?.[1] ?? said;
 
-/** asSaid is what the server keeps of what the person has written. */
-export const asSaid = (written: string) =>
+/** normalizeGender is what the server keeps of what the person has written. */
+export const normalizeGender = (written: string) =>
   known().find(([, here]) => here.toLowerCase() === written.toLowerCase())?.[0] ?? written;
 
-export const suggested = () => Object.values(t.genders);
+export const genderSuggestions = () => Object.values(t.genders);

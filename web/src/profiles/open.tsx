@@ -2,12 +2,12 @@
 
 import type { ComponentType } from 'preact';
 import { openSheet } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 
 const show = (load: Promise<ComponentType>) =>
   load.then(openSheet, () => {
-    refusal.value = t.notLoaded;
+    lastError.value = t.notLoaded;
   });
 
 /** openShortcuts shows which keys do something. */

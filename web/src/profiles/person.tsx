@@ -1,25 +1,25 @@
 // Who somebody is: what they say about themselves, whether they are there, and what one can do.
 
 import type { ComponentChildren } from 'preact';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import { directWith, openDirect } from '../dialogs/direct.ts';
-import { Face, PersonFace } from '../ui/avatar.tsx';
+import { Avatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
-import { Mark, type Marked } from '../ui/badge.tsx';
+import { UserBadge, type BadgeKind } from '../ui/badge.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { Follows } from '../people/followers.tsx';
-import { Ways } from '../people/actions.tsx';
-import { say } from '../people/strings.ts';
-import { go, route, toSettings } from '../route.ts';
+import { FollowCounts } from '../people/followers.tsx';
+import { PersonActions } from '../people/actions.tsx';
+import { strings } from '../people/strings.ts';
+import { navigate, route, toSettings } from '../route.ts';
 import { me, nameOf, ownName, person, type Person as Known } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { genderOf } from './gender.ts';
-import { useFollowed, whetherThere } from './presence.ts';
+import { usePresence, presenceLabel } from './presence.ts';
 
 export function Person({ id }: { id: string }) {
   const p = person(id);
   const direct = directWith(id);
-  useFollowed([id], direct?.conversation_id ?? (route.value.at === 'chat' ? route.value.conversation : undefined));
+  usePresence([id], direct?.conversation_id ?? (route.value.at === 'chat' ? route.value.conversation : undefined));
   const leave = (act: () => void) => () => {
     closeSheet();
     act();
@@ -27,22 +27,22 @@ export function Person({ id }: { id: string }) {
   return (
     <Sheet title={t.profile}>
       <div class="scroll">
-        <Portrait person={p}>
+        <ProfileHeader person={p}>
           {p.gone ? null : id === me.value ? (
-            <button class="button" onClick={leave(() => go(toSettings('profile')))}>
+            <button class="button" onClick={leave(() => navigate(toSettings('profile')))}>
               <Icon name="write" small />
               {t.changeProfile}
             </button>
           ) : (
-            <button class="button main" disabled={!direct && !open.value} onClick={leave(() => void openDirect(id))}>
+            <button class="button main" disabled={!direct && !connected.value} onClick={leave(() => void openDirect(id))}>
               <Icon name="chats" small />
-              {p.assistant ? t.ask : direct || p.may_write ? t.message : say.sendRequest}
+              {p.assistant ? t.ask : direct || p.may_write ? t.message : strings.sendRequest}
             </button>
           )}
-        </Portrait>
+        </ProfileHeader>
         {id !== me.value && !p.gone && (
           <ul class="rows ways">
-            <Ways id={id} />
+            <PersonActions id={id} />
           </ul>
         )}
       </div>
@@ -50,29 +50,29 @@ export function Person({ id }: { id: string }) {
   );
 }
 
-/** Portrait is how somebody looks to whom this card was given. */
-export function Portrait({ person: p, children }: { person: Known; children?: ComponentChildren }) {
-  const there = whetherThere(p.presence);
+/** ProfileHeader is how somebody looks to whom this card was given. */
+export function ProfileHeader({ person: p, children }: { person: Known; children?: ComponentChildren }) {
+  const there = presenceLabel(p.presence);
   const name = nameOf(p);
-  const mark = p.mark as Marked | undefined;
+  const mark = p.mark as BadgeKind | undefined;
   return (
     <div class="profile">
       {p.gone ? (
-        <PersonFace id={p.user_id} size={88} />
+        <PersonAvatar id={p.user_id} size={88} />
       ) : (
-        <Face id={p.user_id} name={name} picture={p.avatar} size={88} />
+        <Avatar id={p.user_id} name={name} image={p.avatar} size={88} />
       )}
       <h2 dir="auto">{name}</h2>
       {ownName(p) !== name && (
         <p class="small soft" dir="auto">
-          {say.ownName(ownName(p))}
+          {strings.ownName(ownName(p))}
         </p>
       )}
       {p.username && <p class="small soft">@{p.username}</p>}
       {mark && (
         <p class="small says-mark">
-          <Mark of={p} />
-          {say.marks[mark]}
+          <UserBadge of={p} />
+          {strings.marks[mark]}
         </p>
       )}
       {p.phone_number && (
@@ -93,7 +93,7 @@ export function Portrait({ person: p, children }: { person: Known; children?: Co
         </p>
       )}
       {there && !p.assistant && <p class="chip">{there}</p>}
-      {!p.gone && !p.assistant && <Follows person={p} />}
+      {!p.gone && !p.assistant && <FollowCounts person={p} />}
       {children}
     </div>
   );

@@ -2,25 +2,25 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open, type Refused } from '../api/socket.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { connected, type ApiError } from '../api/socket.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { OwnPage } from '../people/followers.tsx';
-import { outbox, post, refusal } from '../store/outbox.ts';
-import { learn, me, person } from '../store/state.ts';
-import { profiles } from '../store/sync.ts';
+import { outbox, enqueue, lastError } from '../store/outbox.ts';
+import { updatePeople, me, person } from '../store/state.ts';
+import { fetchProfiles } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { asSaid, genderOf, suggested } from './gender.ts';
-import { Pictures } from './avatar-picker.tsx';
+import { normalizeGender, genderOf, genderSuggestions } from './gender.ts';
+import { AvatarPicker } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';
 import { Username } from './username.tsx';
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
-  learn([{ user_id: me.value, presence: { ...presence, status } }]);
-  await post('Presence.SetStatus', { status }).catch((e: Refused) => {
-    learn([{ user_id: me.value, presence }]);
+  updatePeople([{ user_id: me.value, presence: { ...presence, status } }]);
+  await enqueue('Presence.SetStatus', { status }).catch((e: ApiError) => {
+    updatePeople([{ user_id: me.value, presence }]);
     throw e;
   });
 }
@@ -28,14 +28,14 @@ async function setStatus(status: string) {
 export function Profile() {
   const p = person(me.value);
   useEffect(() => {
-    if (open.value) void profiles([me.value]);
-  }, [open.value]);
+    if (connected.value) void fetchProfiles([me.value]);
+  }, [connected.value]);
   return (
     <>
       <div class="picture">
-        <PersonFace id={me.value} size={88} />
-        <button class="button" onClick={() => openSheet(Pictures)}>
-          {t.changePicture}
+        <PersonAvatar id={me.value} size={88} />
+        <button class="button" onClick={() => openSheet(AvatarPicker)}>
+          {t.changeAvatar}
         </button>
         <span class="small soft" role="status">
           {outbox.value.some((s) => s.method === 'Profiles.Change' && s.parts) && t.uploadingPhoto}
@@ -58,9 +58,9 @@ export function Profile() {
         <Field
           says={t.gender}
           value={genderOf(p.gender ?? '')}
-          save={(written) => updateProfile({ gender: asSaid(written) })}
+          save={(written) => updateProfile({ gender: normalizeGender(written) })}
           hint={t.genderSays}
-          among={suggested()}
+          among={genderSuggestions()}
         />
         <Field
           says={t.shownNumber}
@@ -78,7 +78,7 @@ export function Profile() {
   );
 }
 
-interface Written {
+interface FieldProps {
   says: string;
   value?: string;
   hint?: string;
@@ -88,7 +88,7 @@ interface Written {
 }
 
 /** Field keeps what was written when the server refuses it, and says why. */
-function Field({ says, value = '', hint, complete = 'off', among, save }: Written) {
+function Field({ says, value = '', hint, complete = 'off', among, save }: FieldProps) {
   const text = useSignal<string | undefined>(undefined);
   const refused = useSignal('');
   const keep = async () => {
@@ -99,8 +99,8 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: Writte
       try {
         await save(next);
       } catch (e) {
-        refused.value = (e as Refused).message;
-        refusal.value = ''; // It is said here.
+        refused.value = (e as ApiError).message;
+        lastError.value = ''; // It is said here.
         return;
       }
     }

@@ -2,21 +2,21 @@
 
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { assistants, offered } from '../assistant/catalog.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { assistants, catalog } from '../assistant/catalog.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { move } from '../ui/keyboard.ts';
+import { moveFocus } from '../ui/keyboard.ts';
 import { route, toSettings } from '../route.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { bytes, language, languages, number, t } from '../i18n/all.ts';
+import { formatBytes, language, languages, formatNumber, t } from '../i18n/all.ts';
 import { theme } from './appearance.ts';
-import { askDevices, devices, Devices } from './devices.tsx';
+import { fetchDevices, devices, Devices } from './devices.tsx';
 import { Appearance, Language } from './display.tsx';
-import { Portrait } from './person.tsx';
+import { ProfileHeader } from './person.tsx';
 import { Profile } from './profile.tsx';
 import { Shortcuts } from './shortcuts.tsx';
-import { askKept, kept, Kept, signOut } from './storage.tsx';
+import { estimateStorage, storageUsage, StorageSettings, signOut } from './storage.tsx';
 
 interface Page {
   icon: IconName;
@@ -30,22 +30,22 @@ const Privacy = () => <Lazy load={privacy} what="Privacy" />;
 const terms = () => import('../legal/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
-const Looks = () => <Lazy load={privacy} what="Looks" />;
+const ProfilePreview = () => <Lazy load={privacy} what="ProfilePreview" />;
 const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
-const Sample = () => <Lazy load={notifications} what="Sample" quiet />;
+const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
 /** The profile is above the list. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
-  profile: { icon: 'people', page: Profile, beside: Seen },
-  notifications: { icon: 'bell', page: Notifications, beside: Sample },
-  privacy: { icon: 'eye', page: Privacy, beside: Looks },
+  profile: { icon: 'people', page: Profile, beside: OwnCard },
+  notifications: { icon: 'bell', page: Notifications, beside: NotificationPreview },
+  privacy: { icon: 'eye', page: Privacy, beside: ProfilePreview },
   security: { icon: 'key', page: Security },
-  devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? number(devices.value.length) : '') },
+  devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? formatNumber(devices.value.length) : '') },
   appearance: { icon: 'contrast', page: Appearance, value: () => t.themes[theme.value] },
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },
-  storage: { icon: 'box', page: Kept, value: () => (kept.value ? bytes(kept.value) : '') },
+  storage: { icon: 'box', page: StorageSettings, value: () => (storageUsage.value ? formatBytes(storageUsage.value) : '') },
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
   terms: { icon: 'lock', page: Terms },
@@ -56,8 +56,8 @@ export function Settings() {
   const at = route.value.at === 'settings' ? route.value.page : '';
   const name: Name = Object.hasOwn(pages, at) ? (at as Name) : 'profile';
   useEffect(() => {
-    void askDevices();
-    void askKept();
+    void fetchDevices();
+    void estimateStorage();
   }, []);
   const { page: Page, beside: Beside } = pages[name];
   return (
@@ -66,10 +66,10 @@ export function Settings() {
         <header class="bar">
           <h1 class="grow">{t.settings}</h1>
         </header>
-        <Self open={at === 'profile' || !at} />
-        <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={move}>
+        <OwnProfileRow open={at === 'profile' || !at} />
+        <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={moveFocus}>
           {(Object.keys(pages) as Name[])
-            .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || offered.value?.agreed))
+            .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
             .map((p) => (
               <a
                 key={p}
@@ -105,11 +105,11 @@ export function Settings() {
   );
 }
 
-function Self({ open }: { open: boolean }) {
+function OwnProfileRow({ open }: { open: boolean }) {
   const p = person(me.value);
   return (
     <a class="self" href={toSettings('profile')} aria-current={open ? 'page' : undefined}>
-      <PersonFace id={me.value} size={52} />
+      <PersonAvatar id={me.value} size={52} />
       <span class="grow">
         <b class="cut" dir="auto">
           {nameOf(p)}
@@ -121,13 +121,13 @@ function Self({ open }: { open: boolean }) {
   );
 }
 
-/** Seen shows the person what others see of them. */
-function Seen() {
+/** OwnCard shows the person what others see of them. */
+function OwnCard() {
   return (
     <aside class="seen" aria-label={t.howYouLook}>
       <h2>{t.howYouLook}</h2>
       <div class="card">
-        <Portrait person={person(me.value)} />
+        <ProfileHeader person={person(me.value)} />
       </div>
     </aside>
   );

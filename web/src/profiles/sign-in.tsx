@@ -4,47 +4,47 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Welcome } from '../accounts/welcome.tsx';
-import { askWays, ways } from '../accounts/proofs.ts';
-import { ended, signedOut } from '../api/socket.ts';
-import { forget, keep, type Session } from '../api/session.ts';
+import { fetchSignInMethods, signInMethods } from '../accounts/proofs.ts';
+import { closeCode, codeSignedOut } from '../api/socket.ts';
+import { clearSession, saveSession, type Session } from '../api/session.ts';
 import { Logo } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { closeSheet, Sheets } from '../ui/sheet.tsx';
-import { endPush } from '../push/entry.ts';
-import { erase, retire } from '../store/persist.ts';
+import { closeSheet, SheetHost } from '../ui/sheet.tsx';
+import { stopPush } from '../push/entry.ts';
+import { erase, retireWriter } from '../store/persist.ts';
 import { me } from '../store/state.ts';
-import { start } from '../store/sync.ts';
+import { startSync } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { deleted, restricted, whyHere } from './close-codes.ts';
+import { deletedRoute, codeRestricted, signInReason } from './close-codes.ts';
 
 const required = () => import('../legal/onboarding.tsx');
 
-export function Enter() {
-  const why = whyHere(ended.value);
+export function SignIn() {
+  const why = signInReason(closeCode.value);
   useEffect(() => {
-    if (why === 'expired' || why === 'invalid') retire(); // With such a token it would never hear of a sign-out, or of what was deleted.
-    if (ended.value !== signedOut) return;
+    if (why === 'expired' || why === 'invalid') retireWriter(); // With such a token it would never hear of a sign-out, or of what was deleted.
+    if (closeCode.value !== codeSignedOut) return;
     closeSheet();
-    void endPush();
-    forget(); // Somebody else may have the device now.
+    void stopPush();
+    clearSession(); // Somebody else may have the device now.
     void erase();
-  }, [ended.value]);
-  useEffect(() => void askWays(), []);
+  }, [closeCode.value]);
+  useEffect(() => void fetchSignInMethods(), []);
   useEffect(() => {
-    const timer = ways.value?.offline ? setTimeout(askWays, 3000) : undefined;
+    const timer = signInMethods.value?.offline ? setTimeout(fetchSignInMethods, 3000) : undefined;
     return () => clearTimeout(timer);
-  }, [ways.value]);
-  if (ended.value === restricted)
+  }, [signInMethods.value]);
+  if (closeCode.value === codeRestricted)
     return (
       <>
         <main class="nothing enter whole">
           <Logo />
-          <Lazy load={required} what="Required" />
+          <Lazy load={required} what="RequiredSteps" />
         </main>
-        <Sheets />
+        <SheetHost />
       </>
     );
-  if (!me.value && location.hash === deleted)
+  if (!me.value && location.hash === deletedRoute)
     return (
       <main class="nothing enter whole">
         <Logo />
@@ -52,18 +52,18 @@ export function Enter() {
         <p class="soft">{t.wasDeletedSays}</p>
       </main>
     );
-  if (!ways.value) return null;
+  if (!signInMethods.value) return null;
   const { title, says, link } = why ? t.ended[why] : { title: location.hostname, says: '', link: true };
   return (
     <main class="nothing enter whole">
       <Logo />
-      {link && ways.value.url ? (
+      {link && signInMethods.value.url ? (
         <Welcome title={title} says={says} enter={enter} />
       ) : (
         <>
           <h1>{title}</h1>
           {says && <p class="soft">{says}</p>}
-          {ways.value.offline ? (
+          {signInMethods.value.offline ? (
             <p class="soft" role="status">
               {t.offline}
             </p>
@@ -76,7 +76,7 @@ export function Enter() {
           )}
         </>
       )}
-      <Sheets />
+      <SheetHost />
     </main>
   );
 }
@@ -84,7 +84,7 @@ export function Enter() {
 function enter(next: Session) {
   if (me.value)
     location.reload(); // Nothing of whoever was here before is left in the page.
-  else void start(next);
+  else void startSync(next);
 }
 
 /** Link takes a sign-in link, or the token in it. */
@@ -95,7 +95,7 @@ function Link() {
   useEffect(() => field.current!.focus(), []);
   const send = (e: Event) => {
     e.preventDefault();
-    const next = keep(text.value);
+    const next = saveSession(text.value);
     wrong.value = !next;
     if (next) enter(next);
   };

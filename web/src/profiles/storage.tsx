@@ -1,40 +1,40 @@
 // What is kept on this device, and how it gets rid of it.
 
 import { signal } from '@preact/signals';
-import { leave } from '../api/http.ts';
-import { hangUp, open } from '../api/socket.ts';
-import { forget, session, signOuts } from '../api/session.ts';
+import { signOutDevice } from '../api/http.ts';
+import { disconnect, connected } from '../api/socket.ts';
+import { clearSession, session, signOuts } from '../api/session.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { recall } from '../nearby/state.ts';
-import { endPush } from '../push/entry.ts';
-import { erase, eraseCopies, places } from '../store/persist.ts';
+import { loadLocalState } from '../nearby/state.ts';
+import { stopPush } from '../push/entry.ts';
+import { erase, eraseCache, savedPlaces } from '../store/persist.ts';
 import { outbox } from '../store/outbox.ts';
-import { bytes, t } from '../i18n/all.ts';
+import { formatBytes, t } from '../i18n/all.ts';
 
-/** kept is how many bytes there are; 0: the browser does not say. */
-export const kept = signal(0);
+/** storageUsage is how many bytes there are; 0: the browser does not say. */
+export const storageUsage = signal(0);
 
-export async function askKept() {
-  kept.value = (await navigator.storage?.estimate?.())?.usage ?? 0; // Browsers say it only on pages with TLS and on loopback.
+export async function estimateStorage() {
+  storageUsage.value = (await navigator.storage?.estimate?.())?.usage ?? 0; // Browsers say it only on pages with TLS and on loopback.
 }
 
 /** losing adds what would be lost to an explanation. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
 const leaving = () =>
-  [t.signOutHereSays, recall().private?.length && t.signOutPlaces, !open.value && t.signOutUnheard]
+  [t.signOutHereSays, loadLocalState().private?.length && t.signOutPlaces, !connected.value && t.signOutUnheard]
     .filter(Boolean)
     .join(' ');
 
 export const signOut = () =>
   confirm(t.signOutHere, losing(leaving()), t.signOut, async () => {
-    hangUp();
-    await endPush();
-    await leave();
+    disconnect();
+    await stopPush();
+    await signOutDevice();
     signOuts.postMessage({ ...session(), token: '' });
-    forget();
+    clearSession();
     await erase();
     location.assign(location.pathname);
   });
@@ -43,26 +43,26 @@ export const signOut = () =>
 const forgetAll = () =>
   confirm(
     t.forgetHere,
-    losing(places.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays),
+    losing(savedPlaces.get() ? `${t.forgetHereSays} ${t.placesStay}` : t.forgetHereSays),
     t.forget,
     async () => {
-      hangUp();
-      await eraseCopies();
+      disconnect();
+      await eraseCache();
       location.reload();
     },
   );
 
-export const Kept = () => (
+export const StorageSettings = () => (
   <>
     <p class="soft">{t.keptSays}</p>
     <Rows>
       <li>
         <span class="grow">
           <b>{t.keptHere}</b>
-          {kept.value > 0 && (
+          {storageUsage.value > 0 && (
             <>
               <br />
-              <span class="small soft">{bytes(kept.value)}</span>
+              <span class="small soft">{formatBytes(storageUsage.value)}</span>
             </>
           )}
         </span>
@@ -71,6 +71,6 @@ export const Kept = () => (
         </button>
       </li>
     </Rows>
-    <Lazy load={() => import('../files/usage.tsx')} what="OwnFiles" />
+    <Lazy load={() => import('../files/usage.tsx')} what="FileUsage" />
   </>
 );

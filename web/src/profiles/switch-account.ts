@@ -1,15 +1,15 @@
 // A sign-in link was opened where somebody is signed in already.
 
-import { adopt, type Session } from '../api/session.ts';
+import { adoptSession, type Session } from '../api/session.ts';
 import { confirm } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
 
 export const askToSwitch = (next: Session) =>
   confirm(t.switchAsk, t.switchSays(next.user), t.switchAccount, () => {
-    void adopt(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
+    void adoptSession(next).then((accepted) => (accepted ? location.reload() : refuseLink()));
   });
 
 export function refuseLink() {
-  refusal.value = t.ended.invalid.title;
+  lastError.value = t.ended.invalid.title;
 }

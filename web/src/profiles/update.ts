@@ -1,8 +1,8 @@
 // Optimistic updates of the user's own profile.
 
-import type { Refused, Request } from '../api/socket.ts';
-import { post } from '../store/outbox.ts';
-import { learn, me, person } from '../store/state.ts';
+import type { ApiError, Request } from '../api/socket.ts';
+import { enqueue } from '../store/outbox.ts';
+import { updatePeople, me, person } from '../store/state.ts';
 
 type ProfileChange = Omit<Request<'Profiles.Change'>, 'request_id'>;
 
@@ -10,9 +10,9 @@ type ProfileChange = Omit<Request<'Profiles.Change'>, 'request_id'>;
 export async function updateProfile(change: ProfileChange) {
   const old = person(me.value);
   const before = Object.fromEntries(Object.keys(change).map((k) => [k, old[k as keyof ProfileChange]]));
-  learn([{ user_id: me.value, ...change }]);
-  await post('Profiles.Change', change).catch((e: Refused) => {
-    learn([{ user_id: me.value, ...before }]);
+  updatePeople([{ user_id: me.value, ...change }]);
+  await enqueue('Profiles.Change', change).catch((e: ApiError) => {
+    updatePeople([{ user_id: me.value, ...before }]);
     throw e;
   });
 }

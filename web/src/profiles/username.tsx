@@ -2,42 +2,42 @@
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { renews } from '../api/http.ts';
-import { call, type Refused } from '../api/socket.ts';
+import { canRefreshToken } from '../api/http.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm } from '../ui/sheet.tsx';
-import { post, refusal } from '../store/outbox.ts';
-import { learn, me, person } from '../store/state.ts';
-import { profiles } from '../store/sync.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
+import { updatePeople, me, person } from '../store/state.ts';
+import { fetchProfiles } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { latest, standing, type Standing } from './availability.ts';
+import { debounceLatest, checkUsername, type Availability } from './availability.ts';
 
 /** Nobody is asked about a name for so long after a key. */
 const pause = 250;
 
 const find = (username: string) => call('Profiles.Find', { username });
-const again = () => void profiles([me.value]);
+const again = () => void fetchProfiles([me.value]);
 
 /** rename asks who it is, if the server wants that: some people sign in with their name. */
 const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) =>
-  void post(method, { username }).catch(async (no: Refused) => {
+  void enqueue(method, { username }).catch(async (no: ApiError) => {
     again();
-    if (no.code !== 'denied' || !renews()) return;
-    refusal.value = '';
-    (await import('../accounts/credentials.ts')).confirmed(() => {
+    if (no.code !== 'denied' || !canRefreshToken()) return;
+    lastError.value = '';
+    (await import('../accounts/credentials.ts')).withReauthentication(() => {
       closeSheet();
-      void post(method, { username });
+      void enqueue(method, { username });
     });
   });
 
 export function Username() {
   const now = person(me.value).username ?? '';
   const text = useSignal<string | undefined>(undefined);
-  const known = useSignal<Standing | undefined>(undefined);
+  const known = useSignal<Availability | undefined>(undefined);
   const look = useMemo(
     () =>
-      latest(
-        (name: string) => standing(name, me.value, find),
+      debounceLatest(
+        (name: string) => checkUsername(name, me.value, find),
         (is) => {
           known.value = is;
         },
@@ -55,13 +55,13 @@ export function Username() {
     e.preventDefault();
     const username = text.value;
     if (!username || !claimable) return;
-    learn([{ user_id: me.value, username }]);
+    updatePeople([{ user_id: me.value, username }]);
     text.value = known.value = undefined;
     rename('Profiles.ClaimName', username);
   };
   const drop = () =>
     confirm(t.dropName(now), t.dropNameSays, t.drop, () => {
-      learn([{ user_id: me.value, username: undefined }]);
+      updatePeople([{ user_id: me.value, username: undefined }]);
       text.value = known.value = undefined;
       rename('Profiles.DropName', now);
     });
@@ -90,7 +90,7 @@ export function Username() {
             </button>
           ) : null}
           <p class="small" id="standing" role="status">
-            <Says standing={text.value === undefined ? undefined : known.value} />
+            <AvailabilityHint standing={text.value === undefined ? undefined : known.value} />
           </p>
         </li>
       </ul>
@@ -98,7 +98,7 @@ export function Username() {
   );
 }
 
-function Says({ standing: s }: { standing?: Standing }) {
+function AvailabilityHint({ standing: s }: { standing?: Availability }) {
   switch (s?.is) {
     case 'free':
       return (

@@ -1,17 +1,17 @@
 // This browser's subscription to its maker's push service, and the notifications that it shows. worker.ts gets the pushes.
 
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { call, open, Refused } from '../api/socket.ts';
-import { random } from '../api/session.ts';
+import { call, connected, ApiError } from '../api/socket.ts';
+import { randomId } from '../api/session.ts';
 import type { GetPushResponse, PushSettings } from '../api/types.gen.ts';
 import { route } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 import { archived, chats, dialog, dialogs, tribes } from '../store/state.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
-import { want, wanted } from './entry.ts';
-import type { Pushed, Turn } from './types.ts';
+import { setPushEnabled, pushEnabled } from './entry.ts';
+import type { PushPayload, LockName } from './types.ts';
 
 /** purpose names the consent. */
 export const purpose = 'push';
@@ -25,7 +25,7 @@ const readPermission = () => {
 };
 addEventListener('focus', readPermission); // It is changed in the browser's settings.
 
-export const push = mine<GetPushResponse | undefined>({
+export const push = userResource<GetPushResponse | undefined>({
   key: 'push',
   first: undefined,
   events: ['PushChanged'],
@@ -36,14 +36,14 @@ export const push = mine<GetPushResponse | undefined>({
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** set changes settings of all the person's devices. The language and the time zone are those of the device that has done so last. */
-export function set(change: PushSettings) {
+/** changePushSettings changes settings of all the person's devices. The language and the time zone are those of the device that has done so last. */
+export function changePushSettings(change: PushSettings) {
   const settings = { ...push.peek()?.settings, ...change, language: language.peek(), time_zone: timeZone() };
   push.does('Push.SetSettings', { settings }).catch(() => {}); // The page shows the server's sentence.
 }
 
-/** permitted asks the browser, which asks the person. Browsers allow that only directly after a click. */
-export async function permitted(): Promise<boolean> {
+/** requestPermission asks the browser, which asks the person. Browsers allow that only directly after a click. */
+export async function requestPermission(): Promise<boolean> {
   permission.value = await Notification.requestPermission();
   return permission.value === 'granted';
 }
@@ -53,7 +53,7 @@ export async function register() {
   const { vapid_key = '' } = await call('Push.Get', {});
   const { endpoint, keys } = (await subscription(vapid_key)).toJSON();
   await call('Push.Register', {
-    request_id: random(),
+    request_id: randomId(),
     address: { provider: 'WEB_PUSH', token: endpoint, p256dh: keys?.p256dh, auth: keys?.auth },
   });
 }
@@ -70,14 +70,14 @@ async function subscription(vapid: string): Promise<PushSubscription> {
 
 /** unsubscribe needs no server: the push service tells it that the address has ended. */
 export async function unsubscribe() {
-  want(false);
+  setPushEnabled(false);
   void navigator.clearAppBadge?.().catch(() => {}); // Only an installed page has a badge.
   await close(() => true);
   await (await (await navigator.serviceWorker.getRegistration())?.pushManager.getSubscription())?.unsubscribe();
 }
 
-const close = (which: (push: Pushed) => boolean) =>
-  navigator.locks.request('kith-notifications' satisfies Turn, async () => {
+const close = (which: (push: PushPayload) => boolean) =>
+  navigator.locks.request('kith-notifications' satisfies LockName, async () => {
     const registration = await navigator.serviceWorker.getRegistration();
     for (const shown of (await registration?.getNotifications()) ?? []) if (which(shown.data)) shown.close();
   });
@@ -91,15 +91,15 @@ function renew() {
       renewed.value = true;
     },
     (no) => {
-      if (no instanceof Refused && no.code === 'denied') void unsubscribe(); // The consent was withdrawn elsewhere. After anything else the next connection tries again.
+      if (no instanceof ApiError && no.code === 'denied') void unsubscribe(); // The consent was withdrawn elsewhere. After anything else the next connection tries again.
     },
   );
 }
 
-const active = computed(() => wanted.value && permission.value === 'granted');
+const active = computed(() => pushEnabled.value && permission.value === 'granted');
 
 /** isRead says that the person has seen what a notification is about. */
-function isRead({ tag, conversation_id, seq = 0, post }: Pushed): boolean {
+function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
   const at = route.peek();
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // A reminder is of a message that was read long ago.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
@@ -119,7 +119,7 @@ const badge = computed(() =>
 const readMarks = computed(() => [...dialogs.value.values()].reduce((sum, d) => sum + (d.state?.read ?? 0), 0));
 
 effect(() => {
-  if (active.value && open.value && !renewed.value) untracked(renew);
+  if (active.value && connected.value && !renewed.value) untracked(renew);
 });
 effect(() => {
   if (active.value) void navigator.setAppBadge?.(badge.value).catch(() => {});
@@ -133,12 +133,12 @@ effect(() => {
 
 let spoken = language.peek();
 effect(() => {
-  if (language.value !== spoken && push.peek()) untracked(() => set({}));
+  if (language.value !== spoken && push.peek()) untracked(() => changePushSettings({}));
   spoken = language.value;
 });
 
-hear((event) => {
-  if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose && wanted.value) void unsubscribe();
+onEvent((event) => {
+  if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose && pushEnabled.value) void unsubscribe();
 });
 if (supported)
   navigator.serviceWorker.addEventListener('message', (event) => {

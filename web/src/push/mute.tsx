@@ -1,18 +1,18 @@
 // The rows by which a person says whether one conversation notifies them.
 
-import { forEver, mute } from '../dialogs/menu.ts';
+import { forever, mute } from '../dialogs/menu.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { t } from '../i18n/all.ts';
 
-export const Quiet = ({ dialog: d }: { dialog: Dialog }) => (
+export const MuteSettings = ({ dialog: d }: { dialog: Dialog }) => (
   <>
-    <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forEver)} />
+    <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forever)} />
     {d.info?.large && !isMuted(d) && (
       <Lazy
         load={() => import('./notify-all.tsx')}
-        what="Everything"
+        what="NotifyAllSwitch"
         props={{ conversation_id: d.conversation_id! }}
         quiet
       />

@@ -1,11 +1,11 @@
 // The part of the worker that shows pushes. It runs without any page, and has no token: it never asks the server.
 
-import type { Pushed, Turn } from './types.ts';
+import type { PushPayload, LockName } from './types.ts';
 
 export function notify(worker: ServiceWorkerGlobalScope) {
   worker.addEventListener('push', (event) =>
     event.waitUntil(
-      navigator.locks.request('kith-notifications' satisfies Turn, () => pushed(worker, event.data!.json())),
+      navigator.locks.request('kith-notifications' satisfies LockName, () => pushed(worker, event.data!.json())),
     ),
   );
   worker.addEventListener('notificationclick', (event) => {
@@ -25,10 +25,10 @@ export function notify(worker: ServiceWorkerGlobalScope) {
 /** Safari ends a subscription after three pushes that show nothing. There a notification is replaced by one that says that the message is gone. */
 const mustShow = /Safari/.test(navigator.userAgent) && !/Chrome/.test(navigator.userAgent);
 
-async function pushed({ registration }: ServiceWorkerGlobalScope, push: Pushed) {
+async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayload) {
   const { type, tag, seq = 0, title, body, badge = 0 } = push;
   const [there] = await registration.getNotifications({ tag });
-  const before: Pushed | undefined = there?.data;
+  const before: PushPayload | undefined = there?.data;
   if ((before?.seq ?? 0) > seq) return; // It was overtaken.
   void navigator.setAppBadge?.(badge).catch(() => {}); // Only an installed page has a badge.
   if (type !== 'show' && !(mustShow && body)) return there?.close();
@@ -45,7 +45,7 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: Pushed) 
 }
 
 /** lead shows the message, the post, the notices or the chats with their invitations, in the tab that was used last or in a new one. */
-async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post, tag }: Pushed) {
+async function lead(worker: ServiceWorkerGlobalScope, { conversation_id, seq, post, tag }: PushPayload) {
   const to =
     tag === 'i'
       ? '#/'

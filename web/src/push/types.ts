@@ -1,5 +1,5 @@
-/** Pushed is the server's PushNotification. No method returns it, so it is not among the generated types. */
-export interface Pushed {
+/** PushPayload is the server's PushNotification. No method returns it, so it is not among the generated types. */
+export interface PushPayload {
   type: 'show' | 'reclaim';
   tag: string;
   conversation_id: number;
@@ -12,7 +12,7 @@ export interface Pushed {
 }
 
 /**
- * Turn names the lock under which the worker and the pages show or list notifications. A take-back must find what came just before
+ * LockName names the lock under which the worker and the pages show or list notifications. A take-back must find what came just before
  * it, and Chromium forgets a notification if the list is read while it is being shown. It is a type, because the worker shares no code.
  */
-export type Turn = 'kith-notifications';
+export type LockName = 'kith-notifications';

@@ -1,16 +1,16 @@
 // A new room, and the way back to those that the person runs: they are in no list of chats.
 
 import { useSignal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { GetRoomResponse } from '../api/types.gen.ts';
 import { usePages } from '../groups/pagination.ts';
-import { Face } from '../ui/avatar.tsx';
+import { Avatar } from '../ui/avatar.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
-import { go, toChat } from '../route.ts';
-import { post } from '../store/outbox.ts';
-import { number, t } from '../i18n/all.ts';
+import { navigate, toChat } from '../route.ts';
+import { enqueue } from '../store/outbox.ts';
+import { formatNumber, t } from '../i18n/all.ts';
 import './rooms.css';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 export function NewRoom() {
   const name = useSignal('');
@@ -24,19 +24,19 @@ export function NewRoom() {
     e.preventDefault();
     busy.value = true;
     try {
-      const { conversation_id = 0 } = await post('Rooms.Create', { name: name.value.trim() });
+      const { conversation_id = 0 } = await enqueue('Rooms.Create', { name: name.value.trim() });
       closeSheet();
-      go(toChat(conversation_id, 'room'));
+      navigate(toChat(conversation_id, 'room'));
     } catch (no) {
-      refused.value = (no as Refused).message;
+      refused.value = (no as ApiError).message;
       busy.value = false;
     }
   };
   return (
-    <Sheet title={say.newRoom}>
+    <Sheet title={strings.newRoom}>
       <div class="scroll rooms">
         <form class="form" onSubmit={(e) => void create(e)}>
-          <p class="small soft">{say.roomSays}</p>
+          <p class="small soft">{strings.roomSays}</p>
           <label class="field">
             <input
               autofocus
@@ -55,23 +55,23 @@ export function NewRoom() {
             </p>
           )}
           <footer class="ends">
-            <button class="button main" disabled={busy.value || !open.value || !name.value.trim()}>
-              {say.open}
+            <button class="button main" disabled={busy.value || !connected.value || !name.value.trim()}>
+              {strings.open}
             </button>
           </footer>
         </form>
         {own.items.value?.length ? (
           <>
-            <h3>{say.yours}</h3>
+            <h3>{strings.yours}</h3>
             <ul class="rows people">
               {own.items.value.map(({ room: { conversation_id: id = 0, name = '' } = {}, people = 0 }) => (
                 <li key={id}>
                   <a href={toChat(id, 'room')} onClick={closeSheet}>
-                    <Face id={id} name={name} size={36} shape="group" />
+                    <Avatar id={id} name={name} size={36} shape="group" />
                     <b class="grow cut" dir="auto">
                       {name}
                     </b>
-                    <span class="small soft">{say.here(number(people))}</span>
+                    <span class="small soft">{strings.here(formatNumber(people))}</span>
                   </a>
                 </li>
               ))}

@@ -5,27 +5,27 @@ import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { RoomStatus } from '../api/types.gen.ts';
 import { Copy, linkTo } from '../groups/link.tsx';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { confirm, Sheet } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
-import { go } from '../route.ts';
-import { post } from '../store/outbox.ts';
+import { navigate } from '../route.ts';
+import { enqueue } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { lasting, number, t } from '../i18n/all.ts';
-import { runs, type Visit } from './session.ts';
-import { say } from './strings.ts';
+import { formatDuration, formatNumber, t } from '../i18n/all.ts';
+import { isRoomAdmin, type RoomSession } from './session.ts';
+import { strings } from './strings.ts';
 
 /** The times of a mute, in seconds. */
 const mutes = [600, 24 * 3600];
 
 /** actsOn is what the person may do about somebody. */
-function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStatus) {
+function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus) {
   const owns = visit.about.value?.status === 'OWNER';
   const set = (to?: RoomStatus['kind'], seconds?: number) => () => {
-    post('Rooms.SetStatus', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(
+    enqueue('Rooms.SetStatus', { conversation_id: visit.conversation_id, user_id, kind: to, seconds }).then(
       () => {
         visit.stirred.value++;
       },
@@ -33,29 +33,29 @@ function actsOn(visit: Visit, { user_id = '', kind, offered }: RoomStatus) {
     );
   };
   const item = (icon: IconName, name: string, act: () => void, bad?: boolean) => ({ icon, name, act, bad });
-  if (!runs(visit) || kind === 'OWNER' || (kind === 'ADMIN' && !owns && user_id !== me.value)) return [];
-  const lift = kind && kind !== 'KIND_UNSPECIFIED' ? [item('retry', say.lift[kind], set())] : [];
+  if (!isRoomAdmin(visit) || kind === 'OWNER' || (kind === 'ADMIN' && !owns && user_id !== me.value)) return [];
+  const lift = kind && kind !== 'KIND_UNSPECIFIED' ? [item('retry', strings.lift[kind], set())] : [];
   const ask =
     kind === 'ADMIN'
-      ? item('star', say.makeOwner, () =>
-          confirm(`${say.makeOwner}: ${nameOf(person(user_id))}`, say.makeOwnerSays, say.makeOwner, set('OWNER')),
+      ? item('star', strings.makeOwner, () =>
+          confirm(`${strings.makeOwner}: ${nameOf(person(user_id))}`, strings.makeOwnerSays, strings.makeOwner, set('OWNER')),
         )
-      : item('staff', say.makeAdmin, set('ADMIN'));
-  const role = owns ? [offered && kind !== 'MUTED' ? item('retry', say.takeOfferBack, set(kind)) : ask] : [];
+      : item('staff', strings.makeAdmin, set('ADMIN'));
+  const role = owns ? [offered && kind !== 'MUTED' ? item('retry', strings.takeOfferBack, set(kind)) : ask] : [];
   if (kind === 'ADMIN') return [...role, ...lift];
   if (kind === 'BANNED') return lift;
   return [
     ...lift,
-    ...mutes.map((seconds) => item('quiet', say.mute(lasting(seconds)), set('MUTED', seconds))),
-    ...(kind === 'ALLOWED' ? [] : [item('megaphone', say.allow, set('ALLOWED'))]),
+    ...mutes.map((seconds) => item('quiet', strings.mute(formatDuration(seconds)), set('MUTED', seconds))),
+    ...(kind === 'ALLOWED' ? [] : [item('megaphone', strings.allow, set('ALLOWED'))]),
     ...role,
-    item('block', say.ban, set('BANNED'), true),
+    item('block', strings.ban, set('BANNED'), true),
   ];
 }
 
-export const personMenu = (e: Event, visit: Visit, who: RoomStatus) =>
+export const personMenu = (e: Event, visit: RoomSession, who: RoomStatus) =>
   openMenu(e, nameOf(person(who.user_id!)), [
-    { icon: 'people', name: say.profile, act: () => void openPerson(who.user_id!) },
+    { icon: 'people', name: strings.profile, act: () => void openPerson(who.user_id!) },
     ...actsOn(visit, who),
   ]);
 
@@ -63,7 +63,7 @@ export const personMenu = (e: Event, visit: Visit, who: RoomStatus) =>
 const calm = 1000;
 
 /** People has the first pages of a list. What can be done about somebody opens in their row: a menu would be behind the sheet. */
-function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Rooms.Statuses' }) {
+function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' | 'Rooms.Statuses' }) {
   const list = useSignal<{ people: RoomStatus[]; more: boolean }>({ people: [], more: false });
   const pages = useSignal(1);
   const opened = useSignal('');
@@ -96,16 +96,16 @@ function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Roo
         const acts = actsOn(visit, who);
         return (
           <li key={id}>
-            <PersonFace id={id} size={36} />
+            <PersonAvatar id={id} size={36} />
             <button class="grow cut name" dir="auto" onClick={() => void openPerson(id)}>
               {nameOf(person(id))}
             </button>
             {who.kind && who.kind !== 'KIND_UNSPECIFIED' && (
               <span class={`chip ${who.kind === 'MUTED' || who.kind === 'BANNED' ? 'warn' : 'on'}`}>
-                {say.kinds[who.kind]}
+                {strings.kinds[who.kind]}
               </span>
             )}
-            {who.offered && <span class="chip">{say.asked}</span>}
+            {who.offered && <span class="chip">{strings.asked}</span>}
             {acts.length > 0 && (
               <button
                 class="icon"
@@ -153,12 +153,12 @@ function People({ visit, method }: { visit: Visit; method: 'Rooms.People' | 'Roo
   );
 }
 
-export function Who({ visit }: { visit: Visit }) {
+export function ParticipantsSheet({ visit }: { visit: RoomSession }) {
   return (
-    <Sheet title={say.who}>
+    <Sheet title={strings.who}>
       <div class="scroll rooms">
         <p class="small soft pad">
-          {say.here(number(visit.about.value?.people ?? 1))}. {say.hidden}
+          {strings.here(formatNumber(visit.about.value?.people ?? 1))}. {strings.hidden}
         </p>
         <People visit={visit} method="Rooms.People" />
       </div>
@@ -166,7 +166,7 @@ export function Who({ visit }: { visit: Visit }) {
   );
 }
 
-export function Settings({ visit }: { visit: Visit }) {
+export function Settings({ visit }: { visit: RoomSession }) {
   const { conversation_id } = visit;
   const { room = {}, status } = visit.about.value!;
   const link = `${linkTo(conversation_id)}/room`;
@@ -176,41 +176,41 @@ export function Settings({ visit }: { visit: Visit }) {
     name.value.trim() && (name.value.trim() !== room.name || announcement.value.trim() !== (room.announcement ?? ''));
   const save = (e: Event) => {
     e.preventDefault();
-    void post('Rooms.Change', { conversation_id, name: name.value.trim(), announcement: announcement.value.trim() });
+    void enqueue('Rooms.Change', { conversation_id, name: name.value.trim(), announcement: announcement.value.trim() });
   };
   const dissolve = () =>
     confirm(
-      say.dissolve,
-      say.dissolveSays,
-      say.dissolve,
+      strings.dissolve,
+      strings.dissolveSays,
+      strings.dissolve,
       () =>
-        void post('Rooms.Dissolve', { conversation_id }).then(
-          () => go('#/'),
+        void enqueue('Rooms.Dissolve', { conversation_id }).then(
+          () => navigate('#/'),
           () => {},
         ),
     );
   return (
-    <Sheet title={say.manage}>
+    <Sheet title={strings.manage}>
       <div class="scroll rooms">
         <ul class="rows">
           <li>
             <span class="grow">
-              <b>{say.link}</b>
+              <b>{strings.link}</b>
               <br />
               <span class="small soft link">{link}</span>
             </span>
             <Copy text={link} />
           </li>
-          {runs(visit) && (
+          {isRoomAdmin(visit) && (
             <Switch
-              name={say.muteAll}
-              hint={say.muteAllSays}
+              name={strings.muteAll}
+              hint={strings.muteAllSays}
               on={Boolean(room.muted_all)}
-              set={(muted_all) => void post('Rooms.Change', { conversation_id, muted_all })}
+              set={(muted_all) => void enqueue('Rooms.Change', { conversation_id, muted_all })}
             />
           )}
         </ul>
-        {runs(visit) && (
+        {isRoomAdmin(visit) && (
           <>
             <form class="form" onSubmit={save}>
               <label class="field">
@@ -227,8 +227,8 @@ export function Settings({ visit }: { visit: Visit }) {
               <textarea
                 class="field"
                 rows={2}
-                placeholder={say.announcement}
-                aria-label={say.announcement}
+                placeholder={strings.announcement}
+                aria-label={strings.announcement}
                 dir="auto"
                 value={announcement.value}
                 onInput={(e) => {
@@ -241,14 +241,14 @@ export function Settings({ visit }: { visit: Visit }) {
                 </button>
               </footer>
             </form>
-            <h3>{say.standings}</h3>
+            <h3>{strings.standings}</h3>
             <People visit={visit} method="Rooms.Statuses" />
           </>
         )}
         {status === 'OWNER' && (
           <p class="pad">
             <button class="button bad" onClick={dissolve}>
-              {say.dissolve}
+              {strings.dissolve}
             </button>
           </p>
         )}

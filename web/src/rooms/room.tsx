@@ -2,31 +2,31 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { call, type Refused } from '../api/socket.ts';
-import { Face, hue, PersonFace } from '../ui/avatar.tsx';
+import { call, type ApiError } from '../api/socket.ts';
+import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet } from '../ui/sheet.tsx';
-import { Words } from '../messages/message-text.tsx';
-import { touched } from '../ui/clickjacking.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { MessageText } from '../messages/message-text.tsx';
+import { hasInteracted } from '../ui/clickjacking.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { onDevice, serverNow } from '../store/time.ts';
-import { clock, moment, number, sameDay, t } from '../i18n/all.ts';
-import { enter, runs, visitOf, type Line, type Visit } from './session.ts';
-import { personMenu, Settings, Who } from './people.tsx';
+import { toDeviceDelay, serverNow } from '../store/time.ts';
+import { formatTime, formatDateTime, formatNumber, sameDay, t } from '../i18n/all.ts';
+import { enterRoom, isRoomAdmin, newRoomSession, type Line, type RoomSession } from './session.ts';
+import { personMenu, Settings, ParticipantsSheet } from './people.tsx';
 import './rooms.css';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** Room asks first if only a link has led there. To enter at once would tell another site who its visitor is. */
 export function Room({ conversation }: { conversation: number }) {
-  const agreed = useSignal(touched);
-  if (agreed.value) return <Inside conversation={conversation} />;
+  const agreed = useSignal(hasInteracted);
+  if (agreed.value) return <RoomView conversation={conversation} />;
   return (
     <section class="talk empty">
       <div class="nothing grow pad">
         <Icon name="chats" />
-        <h1>{say.linkLeads}</h1>
-        <p class="small soft">{say.linkLeadsSays}</p>
+        <h1>{strings.linkLeads}</h1>
+        <p class="small soft">{strings.linkLeadsSays}</p>
         <a class="button plain" href="#/">
           {t.backToChats}
         </a>
@@ -36,28 +36,28 @@ export function Room({ conversation }: { conversation: number }) {
             agreed.value = true;
           }}
         >
-          {say.comeIn}
+          {strings.comeIn}
         </button>
       </div>
     </section>
   );
 }
 
-function Inside({ conversation }: { conversation: number }) {
+function RoomView({ conversation }: { conversation: number }) {
   const tries = useSignal(0);
-  const visit = useMemo(() => visitOf(conversation), [conversation, tries.value]);
+  const visit = useMemo(() => newRoomSession(conversation), [conversation, tries.value]);
   const {
     about: { value: about },
     out: { value: out },
     inside,
   } = visit;
-  useEffect(() => (out ? closeSheet() : enter(visit)), [visit, out]);
+  useEffect(() => (out ? closeSheet() : enterRoom(visit)), [visit, out]);
   if (out) {
     return (
       <section class="talk empty">
         <div class="nothing grow pad" role="alert">
           <Icon name="chats" />
-          <h1>{say.out[out.why]}</h1>
+          <h1>{strings.out[out.why]}</h1>
           {out.sentence && <p class="small soft sentence">{out.sentence}</p>}
           {out.why !== 'gone' && (
             <button
@@ -66,7 +66,7 @@ function Inside({ conversation }: { conversation: number }) {
                 tries.value++;
               }}
             >
-              {say.again}
+              {strings.again}
             </button>
           )}
           <a class="button plain" href="#/">
@@ -80,7 +80,7 @@ function Inside({ conversation }: { conversation: number }) {
     return (
       <section class="talk empty">
         <div class="nothing grow">
-          <p class="soft">{say.entering}</p>
+          <p class="soft">{strings.entering}</p>
           <a class="button plain" href="#/">
             {t.backToChats}
           </a>
@@ -92,39 +92,39 @@ function Inside({ conversation }: { conversation: number }) {
     <section class="talk rooms" aria-label={name}>
       <header class="bar">
         <span class="title grow">
-          <Face id={conversation} name={name} size={38} shape="group" />
+          <Avatar id={conversation} name={name} size={38} shape="group" />
           <span class="grow">
             <h1 class="who">
               <span class="cut" dir="auto">
                 {name}
               </span>
             </h1>
-            <p class="small soft cut">{inside.value ? say.here(number(about.people ?? 1)) : say.entering}</p>
+            <p class="small soft cut">{inside.value ? strings.here(formatNumber(about.people ?? 1)) : strings.entering}</p>
           </span>
         </span>
         <button
           class="icon"
-          aria-label={say.who}
-          title={say.who}
-          onClick={() => openSheet(() => <Who visit={visit} />)}
+          aria-label={strings.who}
+          title={strings.who}
+          onClick={() => openSheet(() => <ParticipantsSheet visit={visit} />)}
         >
           <Icon name="people" />
         </button>
         <button
           class="icon"
-          aria-label={say.manage}
-          title={say.manage}
+          aria-label={strings.manage}
+          title={strings.manage}
           onClick={() => openSheet(() => <Settings visit={visit} />)}
         >
           <Icon name="settings" />
         </button>
         <a class="button" href="#/">
-          {say.leave}
+          {strings.leave}
         </a>
       </header>
       <p class="kept small soft">
         <Icon name="once" small />
-        {say.notKept}
+        {strings.notKept}
       </p>
       {announcement && (
         <p class="kept small told" dir="auto" tabIndex={0}>
@@ -132,38 +132,38 @@ function Inside({ conversation }: { conversation: number }) {
           {announcement}
         </p>
       )}
-      <Offer visit={visit} />
+      <RoleOffer visit={visit} />
       <Lines visit={visit} />
-      <Speak visit={visit} />
+      <RoomComposer visit={visit} />
     </section>
   );
 }
 
-/** Offer asks whether the person wants the role that the owner has offered. */
-function Offer({ visit: { conversation_id, about } }: { visit: Visit }) {
+/** RoleOffer asks whether the person wants the role that the owner has offered. */
+function RoleOffer({ visit: { conversation_id, about } }: { visit: RoomSession }) {
   const role = about.value!.offered;
   if (role !== 'ADMIN' && role !== 'OWNER') return null;
   const answer = (accept?: typeof role) => () => {
-    post('Rooms.AnswerOffer', { conversation_id, accept }).catch(() => {
+    enqueue('Rooms.AnswerOffer', { conversation_id, accept }).catch(() => {
       about.value = { ...about.value, offered: undefined };
     });
     document.getElementById('write')?.focus();
   };
   return (
     <div class="kept small role-offer" role="status">
-      <p>{say.offers[role]}</p>
+      <p>{strings.offers[role]}</p>
       <button class="button little" onClick={answer()}>
-        {say.decline}
+        {strings.decline}
       </button>
       <button class="button little main" onClick={answer(role)}>
-        {say.accept}
+        {strings.accept}
       </button>
     </div>
   );
 }
 
 /** Lines follows the latest, unless the person has scrolled away from it. */
-function Lines({ visit }: { visit: Visit }) {
+function Lines({ visit }: { visit: RoomSession }) {
   const box = useRef<HTMLDivElement>(null);
   const follows = useRef(true);
   const lines = visit.lines.value;
@@ -183,24 +183,24 @@ function Lines({ visit }: { visit: Visit }) {
     >
       <div class="log">
         {lines.length ? (
-          lines.map((line) => <Said key={line.key} line={line} visit={visit} />)
+          lines.map((line) => <MessageLine key={line.key} line={line} visit={visit} />)
         ) : (
-          <p class="day">{say.quiet}</p>
+          <p class="day">{strings.quiet}</p>
         )}
       </div>
     </div>
   );
 }
 
-function Said({ line: { at, said }, visit }: { line: Line; visit: Visit }) {
-  if (!said) return <p class="day">{say.gap}</p>;
+function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSession }) {
+  if (!said) return <p class="day">{strings.gap}</p>;
   const { user_id: id = '', role, content } = said;
   const mine = id === me.value;
   return (
     <div class={`turn${mine ? ' mine' : ''}`}>
       {!mine && id && (
         <span class="whose">
-          <PersonFace id={id} size={34} />
+          <PersonAvatar id={id} size={34} />
         </span>
       )}
       <div class="says">
@@ -215,21 +215,21 @@ function Said({ line: { at, said }, visit }: { line: Line; visit: Visit }) {
                 }
               >
                 <span class="cut">{nameOf(person(id))}</span>
-                {(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{say.kinds[role]}</span>}
+                {(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{strings.kinds[role]}</span>}
               </button>
             ) : (
               <b class="by">{t.system}</b>
             ))}
-          {content?.text ? <Words said={content.text} /> : <i class="soft">{say.custom}</i>}
-          <time class="at">{clock(at)}</time>
+          {content?.text ? <MessageText said={content.text} /> : <i class="soft">{strings.custom}</i>}
+          <time class="at">{formatTime(at)}</time>
         </div>
       </div>
     </div>
   );
 }
 
-/** Speak puts a text back into the field if it is refused, for nothing sends it again. */
-function Speak({ visit }: { visit: Visit }) {
+/** RoomComposer puts a text back into the field if it is refused, for nothing sends it again. */
+function RoomComposer({ visit }: { visit: RoomSession }) {
   const text = useSignal('');
   const { conversation_id, about, inside } = visit;
   const { status, until, room } = about.value!;
@@ -239,20 +239,20 @@ function Speak({ visit }: { visit: Visit }) {
       () => {
         about.value = { ...about.value, status: undefined, until: undefined };
       },
-      Math.min(onDevice(until - serverNow()), 2 ** 31 - 1),
+      Math.min(toDeviceDelay(until - serverNow()), 2 ** 31 - 1),
     );
     return () => clearTimeout(timer);
   }, [until]);
   if (status === 'MUTED')
     return (
       <p class="closed small soft" role="status">
-        {until ? say.mutedUntil(sameDay(until, Date.now()) ? clock(until) : moment(until)) : say.muted}
+        {until ? strings.mutedUntil(sameDay(until, Date.now()) ? formatTime(until) : formatDateTime(until)) : strings.muted}
       </p>
     );
-  if (room?.muted_all && status !== 'ALLOWED' && !runs(visit))
+  if (room?.muted_all && status !== 'ALLOWED' && !isRoomAdmin(visit))
     return (
       <p class="closed small soft" role="status">
-        {say.allMuted}
+        {strings.allMuted}
       </p>
     );
   const ready = inside.value && text.value.trim();
@@ -260,8 +260,8 @@ function Speak({ visit }: { visit: Visit }) {
     e.preventDefault();
     if (!ready) return;
     text.value = '';
-    call('Rooms.Send', { conversation_id, content: { text: { text: ready } } }).catch((no: Refused) => {
-      refusal.value = no.code === 'lost' ? t.offline : no.message;
+    call('Rooms.Send', { conversation_id, content: { text: { text: ready } } }).catch((no: ApiError) => {
+      lastError.value = no.code === 'lost' ? t.offline : no.message;
       text.value = `${ready} ${text.value}`.trim();
     });
   };

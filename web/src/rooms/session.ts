@@ -1,9 +1,9 @@
 // Being in a room. What is said is only in this page's memory: it is not kept on the device, and never waits in the outbox.
 
 import { signal, type Signal } from '@preact/signals';
-import { call, socket, type Refused } from '../api/socket.ts';
+import { call, socket, type ApiError } from '../api/socket.ts';
 import type { GetRoomResponse, RoomMessage } from '../api/types.gen.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 
 /** A Line is something that was said or, without that, a time in which the connection was lost. */
 export interface Line {
@@ -12,7 +12,7 @@ export interface Line {
   said?: RoomMessage;
 }
 
-export interface Visit {
+export interface RoomSession {
   conversation_id: number;
   about: Signal<GetRoomResponse | undefined>;
   lines: Signal<readonly Line[]>;
@@ -27,7 +27,7 @@ const mostLines = 240;
 /** full is the server's code for a subscription for which there is no seat. */
 const full = 106;
 
-export const visitOf = (conversation_id: number): Visit => ({
+export const newRoomSession = (conversation_id: number): RoomSession => ({
   conversation_id,
   about: signal(undefined),
   lines: signal([]),
@@ -36,10 +36,10 @@ export const visitOf = (conversation_id: number): Visit => ({
   stirred: signal(0),
 });
 
-export const runs = ({ about }: Visit) => about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
+export const isRoomAdmin = ({ about }: RoomSession) => about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
 
-/** enter is in the room until the returned function is called, or the server ends it. */
-export function enter({ conversation_id, about, lines, inside, out, stirred }: Visit): () => void {
+/** enterRoom is in the room until the returned function is called, or the server ends it. */
+export function enterRoom({ conversation_id, about, lines, inside, out, stirred }: RoomSession): () => void {
   const client = socket();
   if (!client) return () => {};
   let key = 0;
@@ -54,13 +54,13 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
       about.value = now;
       stirred.value++;
     });
-  const refused = (no: Refused) => {
+  const refused = (no: ApiError) => {
     out.value =
       no.code === 'denied'
         ? { why: 'denied', sentence: no.message }
         : { why: no.code === 'not_found' ? 'gone' : 'ended' };
   };
-  const deaf = hear((event) => {
+  const deaf = onEvent((event) => {
     if (event.conversation !== conversation_id) return;
     if (event.type === 'RoomMessage') add(event.at, event.body);
     if (event.type === 'RoomChanged') learn({ room: event.body.room });
@@ -76,7 +76,7 @@ export function enter({ conversation_id, about, lines, inside, out, stirred }: V
   subscription.on('subscribed', () => {
     if (about.value && (!lines.value.length || lines.value.at(-1)!.said)) add(Date.now());
     inside.value = true;
-    ask().catch((no: Refused) => {
+    ask().catch((no: ApiError) => {
       if (!no.passing || !about.value) refused(no);
     });
   });

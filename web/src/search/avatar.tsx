@@ -2,18 +2,18 @@
 
 import { call } from '../api/socket.ts';
 import { useFile } from '../files/fetch.ts';
-import { Face } from '../ui/avatar.tsx';
-import { useAsked } from '../tribes/queries.ts';
+import { Avatar } from '../ui/avatar.tsx';
+import { useQuery } from '../tribes/queries.ts';
 
-export function FoundTribeFace({ id: conversation_id, name }: { id: number; name: string }) {
-  const [{ value: tribe }] = useAsked(
+export function TribeResultAvatar({ id: conversation_id, name }: { id: number; name: string }) {
+  const [{ value: tribe }] = useQuery(
     () => call('Tribes.Get', { conversation_id }),
     () => false,
   );
   const { url } = useFile(tribe?.cover && { ref: tribe.cover.media?.ref, conversation_id }, 'small');
   return (
-    <Face id={conversation_id} name={name} shape="tribe">
+    <Avatar id={conversation_id} name={name} shape="tribe">
       {url && <img class="own" src={url} alt="" />}
-    </Face>
+    </Avatar>
   );
 }

@@ -2,16 +2,16 @@
 
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { acquaintances, meetPeople } from '../groups/acquaintances.ts';
+import { acquaintances, loadAcquaintances } from '../groups/acquaintances.ts';
 import { Icon } from '../ui/icons.tsx';
 import { archived, chats, dialog, me, nameOf, person, tribes } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';
 import { t } from '../i18n/all.ts';
-import { Frequent } from './frequent.tsx';
-import { asking, filters, type Filters } from './state.ts';
+import { FrequentContacts } from './frequent.tsx';
+import { showsResults, filters, type Filters } from './state.ts';
 import { periods } from './periods.ts';
 import { results } from './results.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** So many of the latest chats can be chosen. Any other is searched from its own header. */
 const latest = 200;
@@ -19,8 +19,8 @@ const latest = 200;
 export function SearchFilters() {
   const { from, within } = filters.value;
   useEffect(() => {
-    if (asking.value) void meetPeople();
-  }, [asking.value]);
+    if (showsResults.value) void loadAcquaintances();
+  }, [showsResults.value]);
   const authors = (results.value?.hits ?? []).flatMap((hit) => hit.by || []);
   const people = new Set([me.value, ...(from ? [from] : []), ...authors, ...acquaintances.value]);
   const places = new Set([
@@ -31,20 +31,20 @@ export function SearchFilters() {
   ]);
   return (
     <>
-      <div class="filters" role="group" aria-label={say.filters}>
+      <div class="filters" role="group" aria-label={strings.filters}>
         <Filter of="within" among={[...places].map((d) => [d.conversation_id!, titleOf(d)])} />
         <Filter of="from" among={[...people].map((id) => [id, id === me.value ? t.you : nameOf(person(id))])} />
-        <Filter of="kind" among={Object.entries(say.kinds)} />
-        <Filter of="when" among={periods(serverNow()).map((period) => [period, say.periods[period] ?? period])} />
+        <Filter of="kind" among={Object.entries(strings.kinds)} />
+        <Filter of="when" among={periods(serverNow()).map((period) => [period, strings.periods[period] ?? period])} />
       </div>
-      {!asking.value && <Frequent />}
+      {!showsResults.value && <FrequentContacts />}
     </>
   );
 }
 
 /** Filter looks like a chip. The browser's own list lies over it, which works with any keyboard, finger and screen reader. */
 function Filter({ of, among }: { of: keyof Filters; among: [string | number, string][] }) {
-  const { name, any } = say.filter[of];
+  const { name, any } = strings.filter[of];
   const now = among.find(([value]) => value === filters.value[of]);
   return (
     <span class={now ? 'chip on' : 'chip'}>

@@ -2,17 +2,17 @@
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { FrequentResponse } from '../api/types.gen.ts';
-import { oneStop } from '../ui/keyboard.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { rovingTabIndex } from '../ui/keyboard.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Rows, Switch } from '../ui/rows.tsx';
 import { toChat } from '../route.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** So many fit into one row. */
 const most = 5;
@@ -41,36 +41,36 @@ function change(next: FrequentResponse, told: Promise<unknown>) {
 
 function useFrequent() {
   useEffect(() => {
-    if (open.value) ask();
-  }, [open.value]);
+    if (connected.value) ask();
+  }, [connected.value]);
   return frequent.value;
 }
 
-export function Frequent() {
+export function FrequentContacts() {
   const people = useFrequent()?.people ?? [];
   if (!people.length) return null;
   const forget = (conversation_id?: number) => {
     change(
       { people: people.filter((p) => p.conversation_id !== conversation_id) },
-      post('Search.ForgetFrequent', { conversation_id }),
+      enqueue('Search.ForgetFrequent', { conversation_id }),
     );
     document.getElementById('search')!.focus(); // The button has gone.
   };
   return (
     <div class="often">
-      <h2 id="often">{say.often}</h2>
-      <ul aria-labelledby="often" {...oneStop}>
+      <h2 id="often">{strings.often}</h2>
+      <ul aria-labelledby="often" {...rovingTabIndex}>
         {people.slice(0, most).map(({ conversation_id, peer = '' }) => (
           <li key={peer}>
             <a href={toChat(conversation_id!)} data-item tabIndex={-1}>
-              <PersonFace id={peer} presence />
+              <PersonAvatar id={peer} presence />
               <span class="tiny cut" dir="auto">
                 {nameOf(person(peer)).split(' ')[0]}
               </span>
             </a>
             <button
               tabIndex={-1}
-              aria-label={say.forget(nameOf(person(peer)))}
+              aria-label={strings.forget(nameOf(person(peer)))}
               title={t.remove}
               onClick={() => forget(conversation_id)}
             >
@@ -91,10 +91,10 @@ export function FrequentSetting() {
       <h2>{t.search}</h2>
       <Rows>
         <Switch
-          name={say.suggest}
-          hint={say.suggestSays}
+          name={strings.suggest}
+          hint={strings.suggestSays}
           on={now && !now.off}
-          set={(on) => change({ off: !on }, post('Search.SetFrequent', { on }))}
+          set={(on) => change({ off: !on }, enqueue('Search.SetFrequent', { on }))}
         />
       </Rows>
     </>

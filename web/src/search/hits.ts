@@ -1,12 +1,12 @@
 // What becomes of the messages that were found. These functions change nothing.
 
 import type { FoundMessage } from '../api/types.gen.ts';
-import type { Heard } from '../store/sync.ts';
+import type { SyncEvent } from '../store/sync.ts';
 
 export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;
 
 /** removes says whether a message is gone after an event. A comment goes with its post. */
-export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage): boolean {
+export function removes(event: SyncEvent, { conversation_id, seq = 0 }: FoundMessage): boolean {
   if (event.type === 'MessagesHidden')
     return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
   if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
@@ -16,7 +16,7 @@ export function removes(event: Heard, { conversation_id, seq = 0 }: FoundMessage
 }
 
 /** alters says whether only the server knows if a message is still found after an event. */
-export function alters(event: Heard, { conversation_id, seq, thread_id }: FoundMessage): boolean {
+export function alters(event: SyncEvent, { conversation_id, seq, thread_id }: FoundMessage): boolean {
   if (thread_id && event.type === 'PersonBlocked') return true;
   if (thread_id && event.conversation === thread_id)
     return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // Only an open thread is heard.
@@ -30,8 +30,8 @@ export function alters(event: Heard, { conversation_id, seq, thread_id }: FoundM
 /** So many characters stay before the first word that was found: a row has room for only two lines. */
 const lead = 30;
 
-/** piecesOf cuts an excerpt where the words that were found begin and end. Every second piece is such a word. */
-export function piecesOf({ excerpt = '', words = [] }: FoundMessage): string[] {
+/** splitHighlights cuts an excerpt where the words that were found begin and end. Every second piece is such a word. */
+export function splitHighlights({ excerpt = '', words = [] }: FoundMessage): string[] {
   const pieces: string[] = [];
   let done = 0;
   for (const { offset = 0, length = 0 } of words) {

@@ -1,28 +1,28 @@
 // What the server has found, as further rows of the list of chats: names first, then messages.
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { open } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { connected } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage } from '../api/types.gen.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { ChatFace, Face, PersonFace } from '../ui/avatar.tsx';
+import { ChatAvatar, Avatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { Wait } from '../ui/skeleton.tsx';
+import { UserBadge } from '../ui/badge.tsx';
+import { Skeleton } from '../ui/skeleton.tsx';
 import { Origin } from '../messages/origin.tsx';
 import { route, toChat, toComment, toPerson, toTribe } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { dated, moment, t } from '../i18n/all.ts';
-import { FoundTribeFace } from './avatar.tsx';
-import { keyOf, piecesOf } from './hits.ts';
-import { filters, typed } from './state.ts';
-import { again, busy, complete, more, recheck, results } from './results.ts';
-import { say } from './strings.ts';
+import { formatShortDate, formatDateTime, t } from '../i18n/all.ts';
+import { TribeResultAvatar } from './avatar.tsx';
+import { keyOf, splitHighlights } from './hits.ts';
+import { filters, searchText } from './state.ts';
+import { retrySearch, busy, isSearchable, loadMore, recheck, results } from './results.ts';
+import { strings } from './strings.ts';
 
-/** Found follows the chats that this device has found by itself. */
-export function Found({ above }: { above: readonly Dialog[] }) {
+/** SearchResults follows the chats that this device has found by itself. */
+export function SearchResults({ above }: { above: readonly Dialog[] }) {
   const {
     hits = [],
     people = [],
@@ -39,43 +39,43 @@ export function Found({ above }: { above: readonly Dialog[] }) {
   const done = Boolean(results.value) && !busy.value && !refused;
   usePlace();
   useRecheck();
-  if (!complete.value) return <Nothing title={say.inOneChat} says={say.inOneChatSays} />;
-  if (!open.value) return <Note icon="clock" says={say.offline} />;
+  if (!isSearchable.value) return <NoResults title={strings.inOneChat} says={strings.inOneChatSays} />;
+  if (!connected.value) return <Note icon="clock" says={strings.offline} />;
   return (
     <>
-      {others.length > 0 && <Part name={t.people} />}
+      {others.length > 0 && <SectionHeading name={t.people} />}
       {others.map((id) => (
-        <Somebody key={id} id={id} />
+        <PersonResult key={id} id={id} />
       ))}
-      {places.length > 0 && <Part name={say.places} />}
+      {places.length > 0 && <SectionHeading name={strings.places} />}
       {places.map((c) => (
-        <Place key={c.conversation_id} found={c} />
+        <ConversationResult key={c.conversation_id} found={c} />
       ))}
-      {hits.length > 0 && <Part name={t.messages} />}
-      {hits.length > 0 && fuzzy && <Note icon="search" says={say.forgiven} />}
-      {unindexed ? <Note icon="clock" says={say.unindexed(unindexed)} retry={again} /> : null}
+      {hits.length > 0 && <SectionHeading name={t.messages} />}
+      {hits.length > 0 && fuzzy && <Note icon="search" says={strings.forgiven} />}
+      {unindexed ? <Note icon="clock" says={strings.unindexed(unindexed)} retry={retrySearch} /> : null}
       {hits.map((hit) => (
         <Hit key={keyOf(hit)} hit={hit} />
       ))}
-      {refused && <Note icon="warn" says={`${say.failed} ${refused}`} retry={cursor ? more : again} />}
-      {done && !n && !cursor && <Nothing title={t.nothingFound} says={say.tryOther} />}
-      {done && !cursor && older_comments && <Note icon="search" says={say.olderComments} />}
-      {done && cursor && <End key={cursor} />}
-      {busy.value && (cursor || !n) && <Wait />}
+      {refused && <Note icon="warn" says={`${strings.failed} ${refused}`} retry={cursor ? loadMore : retrySearch} />}
+      {done && !n && !cursor && <NoResults title={t.nothingFound} says={strings.tryOther} />}
+      {done && !cursor && older_comments && <Note icon="search" says={strings.olderComments} />}
+      {done && cursor && <LoadMore key={cursor} />}
+      {busy.value && (cursor || !n) && <Skeleton />}
       <li class="sr">
-        <span role="status">{done && (n || !cursor) ? say.found(n) : ''}</span>
+        <span role="status">{done && (n || !cursor) ? strings.found(n) : ''}</span>
       </li>
     </>
   );
 }
 
-const Part = ({ name }: { name: string }) => (
+const SectionHeading = ({ name }: { name: string }) => (
   <li class="part">
     <h2>{name}</h2>
   </li>
 );
 
-const Nothing = ({ title, says }: { title: string; says: string }) => (
+const NoResults = ({ title, says }: { title: string; says: string }) => (
   <li class="nothing unfound">
     <Icon name="search" />
     <h2>{title}</h2>
@@ -92,13 +92,13 @@ const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () 
   </li>
 );
 
-/** End asks for the next page when it comes near. After a page without messages it is still there, and asks again. */
-function End() {
+/** LoadMore asks for the next page when it comes near. After a page without messages it is still there, and asks again. */
+function LoadMore() {
   const end = useRef<HTMLLIElement>(null);
   useEffect(() => {
     const watch = new IntersectionObserver(
       (all) => {
-        if (all.at(-1)!.isIntersecting) more();
+        if (all.at(-1)!.isIntersecting) loadMore();
       },
       { root: end.current!.parentElement, rootMargin: '100% 0px' },
     );
@@ -109,15 +109,15 @@ function End() {
 }
 
 /** Results in sight are checked so often, in ms. */
-const glance = 60_000;
+const recheckInterval = 60_000;
 
 /** useRecheck also checks them when the person comes back to them. */
 function useRecheck() {
   useEffect(() => {
     const look = () => {
-      if (!document.hidden) paced(recheck);
+      if (!document.hidden) throttled(recheck);
     };
-    const timer = setInterval(look, glance);
+    const timer = setInterval(look, recheckInterval);
     look();
     return () => clearInterval(timer);
   }, []);
@@ -132,7 +132,7 @@ const leave = (event: { currentTarget: HTMLAnchorElement }) => {
 /** usePlace begins each question at the top, and gives that result the focus when they come back. */
 function usePlace() {
   const back = route.value.at === 'chats';
-  useLayoutEffect(() => document.querySelector('.dialogs')?.scrollTo(0, 0), [typed.value, filters.value]);
+  useLayoutEffect(() => document.querySelector('.dialogs')?.scrollTo(0, 0), [searchText.value, filters.value]);
   useLayoutEffect(() => {
     if (!back || !left) return;
     document.querySelector<HTMLElement>(`.dialogs [href="${left}"]`)?.focus();
@@ -140,7 +140,7 @@ function usePlace() {
   }, [back]);
 }
 
-function Somebody({ id }: { id: string }) {
+function PersonResult({ id }: { id: string }) {
   const [p, direct] = [person(id), directWith(id)];
   return (
     <li>
@@ -151,13 +151,13 @@ function Somebody({ id }: { id: string }) {
         tabIndex={-1}
         onClick={leave}
       >
-        <PersonFace id={id} />
+        <PersonAvatar id={id} />
         <span class="two">
           <span>
             <b class="name cut" dir="auto">
               {nameOf(p)}
             </b>
-            <Mark of={p} />
+            <UserBadge of={p} />
           </span>
           {p.username && (
             <span>
@@ -170,7 +170,7 @@ function Somebody({ id }: { id: string }) {
   );
 }
 
-function Place({ found: { conversation_id = 0, type, name = '', members = 0 } }: { found: FoundConversation }) {
+function ConversationResult({ found: { conversation_id = 0, type, name = '', members = 0 } }: { found: FoundConversation }) {
   const tribe = type === 'TRIBE';
   return (
     <li>
@@ -182,9 +182,9 @@ function Place({ found: { conversation_id = 0, type, name = '', members = 0 } }:
         onClick={leave}
       >
         {tribe ? (
-          <FoundTribeFace id={conversation_id} name={name} />
+          <TribeResultAvatar id={conversation_id} name={name} />
         ) : (
-          <Face id={conversation_id} name={name} shape="group" />
+          <Avatar id={conversation_id} name={name} shape="group" />
         )}
         <span class="two">
           <span>
@@ -226,21 +226,21 @@ function Hit({ hit }: { hit: FoundMessage }) {
         tabIndex={-1}
         onClick={leave}
       >
-        {byAuthor ? <PersonFace id={by} /> : <ChatFace dialog={d} />}
+        {byAuthor ? <PersonAvatar id={by} /> : <ChatAvatar dialog={d} />}
         <span class="two">
           <span>
             <b class="name cut" dir="auto">
               {byAuthor ? author : titleOf(d)}
             </b>
-            <time dateTime={new Date(at).toISOString()} title={moment(at)}>
-              {dated(at)}
+            <time dateTime={new Date(at).toISOString()} title={formatDateTime(at)}>
+              {formatShortDate(at)}
             </time>
           </span>
           <p class="say" dir="auto">
             {hit.comment ? (
               <>
                 <Icon name="chats" small />
-                <span class="sr">{say.comment} </span>
+                <span class="sr">{strings.comment} </span>
               </>
             ) : null}
             {signed && (
@@ -255,7 +255,7 @@ function Hit({ hit }: { hit: FoundMessage }) {
                 <span class={hit.excerpt ? 'sr' : undefined}>{nameOfKind(kind)} </span>
               </>
             )}
-            {piecesOf(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
+            {splitHighlights(hit).map((piece, i) => (i % 2 ? <mark>{piece}</mark> : piece))}
           </p>
         </span>
       </a>

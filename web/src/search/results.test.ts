@@ -8,17 +8,17 @@ const call = vi.fn(async (method: string, { cursor }: { cursor: string }) => {
   const found: FoundMessage[] = [{ conversation_id: 1, seq: 1, thread_id: 2, comment: comments[at] }];
   return method === 'Search.Names' ? {} : { found, cursor: at + 1 < comments.length ? `${at + 1}` : undefined };
 });
-vi.doMock('../api/socket.ts', () => ({ open: signal(true), call }));
-vi.doMock('../store/sync.ts', () => ({ hear: () => () => {} }));
+vi.doMock('../api/socket.ts', () => ({ connected: signal(true), call }));
+vi.doMock('../store/sync.ts', () => ({ onEvent: () => () => {} }));
 vi.doMock('../route.ts', () => ({}));
-const { typed } = await import('./state.ts');
-const { more, recheck, results } = await import('./results.ts');
+const { searchText } = await import('./state.ts');
+const { loadMore, recheck, results } = await import('./results.ts');
 const shown = () => results.value?.hits.map((hit) => hit.comment);
 
 test('a deleted comment leaves results that are open, and the pages that were loaded stay', async () => {
-  typed.value = 'kayak';
+  searchText.value = 'kayak';
   await vi.waitFor(() => expect(shown()).toEqual([1]));
-  more();
+  loadMore();
   await vi.waitFor(() => expect(shown()).toEqual([1, 2]));
   comments = [1, 3];
   recheck();

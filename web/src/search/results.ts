@@ -1,15 +1,15 @@
 // Asks the server for what the person is looking for. Results are only in the memory of the page.
 
 import { computed, effect, signal } from '@preact/signals';
-import { call, open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
-import { dialog, meet } from '../store/state.ts';
-import { hear, type Heard } from '../store/sync.ts';
+import { dialog, replacePeople } from '../store/state.ts';
+import { onEvent, type SyncEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { pause } from '../i18n/search.ts';
+import { debounceMs } from '../i18n/search.ts';
 import { alters, removes } from './hits.ts';
-import { filtered, filters, typed } from './state.ts';
+import { filtered, filters, searchText } from './state.ts';
 import { boundsOf } from './periods.ts';
 
 export interface Results extends Omit<SearchMessagesResponse, 'found'> {
@@ -34,14 +34,14 @@ const unheard = (hit: FoundMessage) => Boolean(hit.thread_id || dialog(hit.conve
 
 /** took is the time of the last question, in ms. A slow one counts as many requests, so the next waits for a longer pause in the typing. */
 let took = 0;
-const patience = () => Math.min(Math.max(pause, 6 * took), 1200);
+const debounceDelay = () => Math.min(Math.max(debounceMs, 6 * took), 1200);
 
 /** A Search is one question with all its pages. Only the current one changes the results. */
 class Search {
   private readonly filter: SearchFilter;
   private readonly within?: number;
   private pages = 1;
-  private meanwhile: Heard[] = []; // The events since the last page was asked for. It may be older than they are.
+  private meanwhile: SyncEvent[] = []; // The events since the last page was asked for. It may be older than they are.
 
   constructor(filter: SearchFilter, within?: number) {
     this.filter = filter;
@@ -77,8 +77,8 @@ class Search {
   async recheck() {
     const there = results.peek();
     if (busy.peek() || !there?.hits.some(unheard)) return;
-    const [hits, events]: [FoundMessage[], Heard[]] = [[], []];
-    const stop = hear((event) => events.push(event));
+    const [hits, events]: [FoundMessage[], SyncEvent[]] = [[], []];
+    const stop = onEvent((event) => events.push(event));
     try {
       let [cursor, pages] = ['', 0];
       do {
@@ -96,12 +96,12 @@ class Search {
     }
   }
 
-  hears(event: Heard) {
+  hears(event: SyncEvent) {
     if (busy.peek()) this.meanwhile.push(event);
     const there = results.peek();
     if (!there?.hits.some((hit) => removes(event, hit) || alters(event, hit))) return;
     results.value = { ...there, hits: there.hits.filter((hit) => !removes(event, hit)) };
-    if (there.hits.some((hit) => alters(event, hit))) paced(again);
+    if (there.hits.some((hit) => alters(event, hit))) throttled(retrySearch);
   }
 
   private page(cursor: string) {
@@ -119,8 +119,8 @@ class Search {
       .finally(() => {
         took = performance.now() - began;
       })
-      .catch(async (no: Refused) => {
-        if (no.code === 'exhausted') await new Promise<void>((resolve) => paced(resolve));
+      .catch(async (no: ApiError) => {
+        if (no.code === 'exhausted') await new Promise<void>((resolve) => throttled(resolve));
         if (no.code !== 'exhausted' || current !== this) throw no;
         return this.patiently(ask);
       });
@@ -129,7 +129,7 @@ class Search {
   private async show(ask: () => Promise<Results>, adds = false) {
     busy.value = true;
     const got = await this.patiently(ask).catch(
-      (no: Refused): Results => ({
+      (no: ApiError): Results => ({
         hits: [],
         people: [],
         conversations: [],
@@ -152,11 +152,11 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
     words && pages < enough.pages && people.length + conversations.length < enough.names;
     pages++
   ) {
-    const page = await call('Search.Names', { words, cursor }).catch((no: Refused) => {
+    const page = await call('Search.Names', { words, cursor }).catch((no: ApiError) => {
       if (no.code !== 'exhausted') throw no;
       return call('Search.Names', { words: `${words} ${words}`, cursor }); // Usernames are rationed. Two words are none, and find those whom the person knows.
     });
-    meet(page.people);
+    replacePeople(page.people);
     people.push(...(page.people ?? []).map((p) => p.user_id!));
     conversations.push(...(page.conversations ?? []));
     if (!page.cursor) break;
@@ -168,35 +168,35 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
 let current: Search | undefined;
 const round = signal(0);
 
-/** again asks the same question anew. */
-export const again = () => {
+/** retrySearch asks the same question anew. */
+export const retrySearch = () => {
   round.value++;
 };
 
 export const recheck = () => void current?.recheck();
 
-/** more asks for the next page, unless one is on its way. */
-export function more() {
+/** loadMore asks for the next page, unless one is on its way. */
+export function loadMore() {
   const cursor = results.peek()?.cursor;
   if (cursor && !busy.peek()) void current?.next(cursor);
 }
 
-const words = computed(() => typed.value.trim());
+const words = computed(() => searchText.value.trim());
 
-/** complete says that there is something to look for. A conversation and a time only narrow it. */
-export const complete = computed(() => Boolean(words.value || filters.value.kind || filters.value.from));
+/** isSearchable says that there is something to look for. A conversation and a time only narrow it. */
+export const isSearchable = computed(() => Boolean(words.value || filters.value.kind || filters.value.from));
 
 effect(() => {
   void round.value;
   const { kind, from, when, within } = filters.value;
   const search = (current =
-    complete.value && open.value
+    isSearchable.value && connected.value
       ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within)
       : undefined);
   busy.value = Boolean(search);
   if (!search) return void (results.value = undefined); // Without a connection nobody would say that a message was deleted.
-  const timer = setTimeout(() => void search.first(!filtered.peek()), patience());
+  const timer = setTimeout(() => void search.first(!filtered.peek()), debounceDelay());
   return () => clearTimeout(timer);
 });
 
-hear((event) => current?.hears(event));
+onEvent((event) => current?.hears(event));

@@ -2,7 +2,7 @@
 
 import { batch, computed, signal } from '@preact/signals';
 import type { SearchFilterKind } from '../api/types.gen.ts';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 
 /** Filters say which messages are wanted, beside the words. */
 export interface Filters {
@@ -14,32 +14,32 @@ export interface Filters {
 
 /** searching lasts from when the field gets the focus until the person ends it. It does not end with the focus: the list would move under their finger. */
 export const searching = signal(false);
-export const typed = signal('');
+export const searchText = signal('');
 export const filters = signal<Filters>({});
 
 /** filtered says that only messages are wanted, and no names. */
 export const filtered = computed(() => Object.values(filters.value).some(Boolean));
-/** asking says that results stand in place of the chats. */
-export const asking = computed(() => Boolean(typed.value.trim()) || filtered.value);
+/** showsResults says that results stand in place of the chats. */
+export const showsResults = computed(() => Boolean(searchText.value.trim()) || filtered.value);
 
 export const endSearch = () =>
   batch(() => {
     searching.value = false;
-    typed.value = '';
+    searchText.value = '';
     filters.value = {};
   });
 
-/** toSearch leads to the field, and to the list first if that is not on the screen. */
-export function toSearch() {
+/** focusSearch leads to the field, and to the list first if that is not on the screen. */
+export function focusSearch() {
   const field = () => document.getElementById('search');
   searching.value = true;
   if (field()?.checkVisibility()) return field()!.focus();
   addEventListener('hashchange', () => requestAnimationFrame(() => field()?.focus()), { once: true });
-  go('#/');
+  navigate('#/');
 }
 
 export function searchIn(within: number) {
-  typed.value = '';
+  searchText.value = '';
   filters.value = { within };
-  toSearch();
+  focusSearch();
 }

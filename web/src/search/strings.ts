@@ -1,7 +1,7 @@
 // The words of search. They are loaded with its screens, in the language of the page.
 
-import { wordsFrom } from '../i18n/load.ts';
+import { loadStrings } from '../i18n/load.ts';
 import './search.css';
-import type { Words } from './i18n/en.ts';
+import type { Strings } from './i18n/en.ts';
 
-export const say = await wordsFrom<Words>((next) => import(`./i18n/${next}.ts`));
+export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));

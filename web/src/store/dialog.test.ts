@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
-import { after, listed, type Dialog } from './dialog.ts';
+import { applyEvent, dialogsIn, type Dialog } from './dialog.ts';
 
 const said = (seq: number, by: string, mention?: string) =>
   ({
@@ -15,28 +15,28 @@ const said = (seq: number, by: string, mention?: string) =>
 const dialog: Dialog = { conversation_id: 7, state: { head: 5, unread: 2, mentions: 1, read: 2 } };
 
 test('a message of somebody else is unread, once', () => {
-  const next = after(after(dialog, said(6, 'bob', 'ann'), 'ann'), said(6, 'bob', 'ann'), 'ann');
+  const next = applyEvent(applyEvent(dialog, said(6, 'bob', 'ann'), 'ann'), said(6, 'bob', 'ann'), 'ann');
   expect(next).toMatchObject({ state: { head: 6, unread: 3, mentions: 2, read: 2 } });
 });
 
 test('who writes has read everything', () => {
-  expect(after(dialog, said(6, 'ann'), 'ann').state).toMatchObject({ unread: 0, mentions: 0, read: 6 });
+  expect(applyEvent(dialog, said(6, 'ann'), 'ann').state).toMatchObject({ unread: 0, mentions: 0, read: 6 });
 });
 
 test('so has the other person in a direct, if they let others see that', () => {
-  expect(after({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read).toBe(
+  expect(applyEvent({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read).toBe(
     6,
   );
-  expect(after(dialog, said(6, 'bob'), 'ann').state?.peer_read).toBeUndefined();
+  expect(applyEvent(dialog, said(6, 'bob'), 'ann').state?.peer_read).toBeUndefined();
 });
 
 test('what the server has counted already is not counted again', () => {
-  expect(after(dialog, said(5, 'bob'), 'ann')).toBe(dialog);
+  expect(applyEvent(dialog, said(5, 'bob'), 'ann')).toBe(dialog);
 });
 
 test('the last message is shown as it is now', () => {
-  const next = after(
-    after(dialog, said(6, 'bob'), 'ann'),
+  const next = applyEvent(
+    applyEvent(dialog, said(6, 'bob'), 'ann'),
     { type: 'MessageRevoked', seq: 7, at: 7, body: { seq: 6 } },
     'ann',
   );
@@ -52,7 +52,7 @@ test('pinned chats come first, in their order, then the latest', () => {
     { conversation_id: 5, settings: { pinned: 1 } },
     { conversation_id: 6, settings: { archived: true, hidden: true } },
   ];
-  expect(listed(chats, 'chats').map((d) => d.conversation_id)).toEqual([5, 2, 4, 1]);
-  expect(listed(chats, 'archive').map((d) => d.conversation_id)).toEqual([3]);
-  expect(listed(chats, 'hidden').map((d) => d.conversation_id)).toEqual([6]);
+  expect(dialogsIn(chats, 'chats').map((d) => d.conversation_id)).toEqual([5, 2, 4, 1]);
+  expect(dialogsIn(chats, 'archive').map((d) => d.conversation_id)).toEqual([3]);
+  expect(dialogsIn(chats, 'hidden').map((d) => d.conversation_id)).toEqual([6]);
 });

@@ -13,8 +13,8 @@ export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMI
 export const mentions = (message: MessageSent, user: string) =>
   Boolean(message.content?.text?.entities?.some((e) => e.type === 'mention' && e.value === user));
 
-/** after is what a dialog is when an event of its log has happened. What it knew already changes nothing. */
-export function after(dialog: Dialog, event: Event, me: string): Dialog {
+/** applyEvent is what a dialog is when an event of its log has happened. What it knew already changes nothing. */
+export function applyEvent(dialog: Dialog, event: Event, me: string): Dialog {
   const state = dialog.state ?? {};
   if ((event.seq ?? 0) <= (state.head ?? 0)) return dialog;
   return { ...dialog, state: { ...counted(state, event, me, dialog.info?.type === 'GROUP'), head: event.seq } };
@@ -57,8 +57,8 @@ export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialo
 }
 
 /** Places are the lists in which a dialog can be. A request stands apart until the person accepts it, and a hidden chat until they ask for it. */
-export type Place = 'chats' | 'archive' | 'requests' | 'hidden' | 'tribes' | 'threads';
-export const placeOf = (d: Dialog): Place =>
+export type Folder = 'chats' | 'archive' | 'requests' | 'hidden' | 'tribes' | 'threads';
+export const folderOf = (d: Dialog): Folder =>
   d.info?.type === 'TRIBE' && !d.settings?.hidden
     ? 'tribes'
     : d.info?.type === 'THREAD'
@@ -71,12 +71,12 @@ export const placeOf = (d: Dialog): Place =>
             ? 'archive'
             : 'chats';
 
-/** listed are the dialogs of a place in the order of the list: the pinned ones, then by their last message. */
-export function listed(dialogs: Iterable<Dialog>, where: Place): Dialog[] {
+/** dialogsIn are the dialogs of a place in the order of the list: the pinned ones, then by their last message. */
+export function dialogsIn(dialogs: Iterable<Dialog>, where: Folder): Dialog[] {
   const place = (d: Dialog) => d.settings?.pinned || Infinity;
   const at = (d: Dialog) => d.state?.last?.at ?? d.joined_at ?? 0;
   return [...dialogs]
-    .filter((d) => placeOf(d) === where)
+    .filter((d) => folderOf(d) === where)
     .sort((a, b) => (place(a) === place(b) ? at(b) - at(a) : place(a) - place(b)));
 }
 

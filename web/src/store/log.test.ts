@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { Event } from '../api/types.gen.ts';
 import {
-  after,
+  applyEvent,
   empty,
   expired,
   find,
   firstSeq,
   lacks,
-  latest,
-  newer,
-  older,
+  mergeLatest,
+  appendPage,
+  prependPage,
   without,
   type Log,
   type Message,
@@ -25,10 +25,10 @@ const seqs = (log: Log) => log.rows.map((r) => r.seq);
 const words = (log: Log, seq: number) => find(log, seq)?.body.content?.text?.text;
 
 describe('what happens changes the log', () => {
-  const log = latest(empty, page(5, 7, { more_before: true }));
+  const log = mergeLatest(empty, page(5, 7, { more_before: true }));
 
   test('a message is at its place, once, however often and in whatever order it comes', () => {
-    const next = [said(9), said(8), said(9), said(7)].reduce(after, log);
+    const next = [said(9), said(8), said(9), said(7)].reduce(applyEvent, log);
     expect(seqs(next)).toEqual([5, 6, 7, 8, 9]);
   });
 
@@ -38,8 +38,8 @@ describe('what happens changes the log', () => {
   });
 
   test('an edit changes the message and whoever quotes it, also when it comes late', () => {
-    const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: '6' } } } }));
-    const edited = after(quoting, {
+    const quoting = applyEvent(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: '6' } } } }));
+    const edited = applyEvent(quoting, {
       type: 'MessageEdited',
       seq: 20,
       at: 1,
@@ -51,14 +51,14 @@ describe('what happens changes the log', () => {
   });
 
   test('a message that has expired or was deleted here is not quoted any more', () => {
-    const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: said(6).body, replied_by: 'ann' }));
-    const later = after(quoting, { type: 'MessagesExpired', seq: 20, at: 1, body: { from: 6, through: 6 } });
+    const quoting = applyEvent(log, said(8, 'yes', { reply_to: 6, replied: said(6).body, replied_by: 'ann' }));
+    const later = applyEvent(quoting, { type: 'MessagesExpired', seq: 20, at: 1, body: { from: 6, through: 6 } });
     expect(find(later, 8)).toEqual(said(8, 'yes', { reply_to: 6 }));
     expect(without(quoting, [6])).toEqual(later);
   });
 
   test('an edit keeps what the message answers', () => {
-    const edited = after(after(log, said(8, 'yes', { reply_to: 6, replied_by: 'ann' })), {
+    const edited = applyEvent(applyEvent(log, said(8, 'yes', { reply_to: 6, replied_by: 'ann' })), {
       type: 'MessageEdited',
       seq: 20,
       at: 1,
@@ -68,14 +68,14 @@ describe('what happens changes the log', () => {
   });
 
   test('nothing is left of what was deleted for everybody, quotes included', () => {
-    const quoting = after(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: 'secret' } } } }));
-    const gone = after(after(quoting, said(6, 'secret')), { type: 'MessageRevoked', seq: 21, at: 1, body: { seq: 6 } });
+    const quoting = applyEvent(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: 'secret' } } } }));
+    const gone = applyEvent(applyEvent(quoting, said(6, 'secret')), { type: 'MessageRevoked', seq: 21, at: 1, body: { seq: 6 } });
     expect(JSON.stringify(gone)).not.toContain('secret');
     expect(find(gone, 6)?.body.revoked).toBe(true);
   });
 
   test('messages whose time is over are gone', () => {
-    expect(seqs(after(log, { type: 'MessagesExpired', seq: 22, at: 1, body: { from: 1, through: 6 } }))).toEqual([7]);
+    expect(seqs(applyEvent(log, { type: 'MessagesExpired', seq: 22, at: 1, body: { from: 1, through: 6 } }))).toEqual([7]);
   });
 
   test('by the clock a message expires also where it is only quoted, at the latest as if it were as old as its answer', () => {
@@ -88,25 +88,25 @@ describe('what happens changes the log', () => {
 
   test('what has nothing to do with messages changes nothing', () => {
     const joined: Event = { type: 'MemberJoined', seq: 8, at: 1, body: { user_id: 'bob' } };
-    expect(after(log, joined)).toBe(log);
+    expect(applyEvent(log, joined)).toBe(log);
   });
 
   test('a part from long ago gets no new messages', () => {
     const part = { ...log, after: true };
-    expect(after(part, said(30))).toBe(part);
+    expect(applyEvent(part, said(30))).toBe(part);
   });
 });
 
 describe('pages', () => {
   test('older ones come before, newer ones after', () => {
-    const middle = latest(empty, page(5, 7, { more_before: true }));
-    const whole = newer({ ...older(middle, page(2, 4)), after: true }, page(8, 9));
+    const middle = mergeLatest(empty, page(5, 7, { more_before: true }));
+    const whole = appendPage({ ...prependPage(middle, page(2, 4)), after: true }, page(8, 9));
     expect(seqs(whole)).toEqual([2, 3, 4, 5, 6, 7, 8, 9]);
     expect([whole.before, whole.after]).toEqual([false, false]);
   });
 
   test('a Hole is where older messages end', () => {
-    const log = latest(empty, {
+    const log = mergeLatest(empty, {
       events: [{ type: 'Hole', seq: 9, body: { from: 4, through: 9 } }, said(10)],
       more_before: true,
     });
@@ -114,17 +114,17 @@ describe('pages', () => {
   });
 
   test('the newest page goes on from what is there, if they touch', () => {
-    const old = latest(empty, page(1, 6));
-    expect(seqs(latest(old, page(5, 9, { more_before: true })))).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    const old = mergeLatest(empty, page(1, 6));
+    expect(seqs(mergeLatest(old, page(5, 9, { more_before: true })))).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
   test('if they do not touch, only the newest page is left: a log has no gaps', () => {
-    const old = latest(empty, page(1, 3));
-    const log = latest(old, page(7, 9, { more_before: true }));
+    const old = mergeLatest(empty, page(1, 3));
+    const log = mergeLatest(old, page(7, 9, { more_before: true }));
     expect([seqs(log), log.before]).toEqual([[7, 8, 9], true]);
   });
 
   test('what came while the page was on its way stays', () => {
-    expect(seqs(latest(after(empty, said(10)), page(7, 9, { more_before: true })))).toEqual([7, 8, 9, 10]);
+    expect(seqs(mergeLatest(applyEvent(empty, said(10)), page(7, 9, { more_before: true })))).toEqual([7, 8, 9, 10]);
   });
 });

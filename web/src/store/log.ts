@@ -3,10 +3,10 @@
 
 import type { Event, Events } from '../api/types.gen.ts';
 
-export type Of<T extends keyof Events> = Extract<Event, { type: T }>;
-export type Message = Of<'MessageSent'> & { seq: number };
+export type EventOf<T extends keyof Events> = Extract<Event, { type: T }>;
+export type Message = EventOf<'MessageSent'> & { seq: number };
 /** A Hole stands where the person may not see a part. It is not shown, but paging goes on from it. */
-export type Row = Message | (Of<'Hole'> & { seq: number });
+export type Row = Message | (EventOf<'Hole'> & { seq: number });
 
 export interface Log {
   rows: readonly Row[];
@@ -42,20 +42,20 @@ export function fromPage(page: Page): Log {
   };
 }
 
-/** older puts the page that ends where the log begins in front of it. */
-export function older(log: Log, page: Page): Log {
+/** prependPage puts the page that ends where the log begins in front of it. */
+export function prependPage(log: Log, page: Page): Log {
   const { rows, before } = fromPage(page);
   return { rows: [...rows, ...log.rows], before, after: log.after };
 }
 
-/** newer appends the page that begins where the log ends. */
-export function newer(log: Log, page: Page): Log {
+/** appendPage appends the page that begins where the log ends. */
+export function appendPage(log: Log, page: Page): Log {
   const { rows, after } = fromPage(page);
   return { rows: [...log.rows, ...rows], before: log.before, after };
 }
 
-/** latest brings a log up to the newest page. If the two do not touch, only the page is left. */
-export function latest(log: Log, page: Page): Log {
+/** mergeLatest brings a log up to the newest page. If the two do not touch, only the page is left. */
+export function mergeLatest(log: Log, page: Page): Log {
   const next = fromPage(page);
   const from = firstSeq(next) ?? 0;
   const to = lastSeq(next) ?? 0;
@@ -65,8 +65,8 @@ export function latest(log: Log, page: Page): Log {
   return { rows: [...kept, ...next.rows, ...since], before: kept.length ? log.before : next.before, after: false };
 }
 
-/** cut leaves at most so many of the newest rows. */
-export const cut = (log: Log, most: number): Log =>
+/** keepNewest leaves at most so many of the newest rows. */
+export const keepNewest = (log: Log, most: number): Log =>
   log.rows.length > most ? { ...log, rows: log.rows.slice(-most), before: true } : log;
 
 /** beginsAfter says whether there may be a gap between a seq and the part that is here. */
@@ -107,8 +107,8 @@ export const expired = (rows: readonly Row[], now: number): number[] =>
     return [row, ...quoted].filter((one) => overdue(one, now)).map((one) => one.seq);
   });
 
-/** after is what a log is when an event has happened. */
-export function after(log: Log, event: Event): Log {
+/** applyEvent is what a log is when an event has happened. */
+export function applyEvent(log: Log, event: Event): Log {
   switch (event.type) {
     case 'MessageSent':
       return log.after ? log : put(log, event as Message);

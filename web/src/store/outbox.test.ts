@@ -1,15 +1,15 @@
 import { signal } from '@preact/signals';
 import { expect, it, vi } from 'vitest';
 
-const open = signal(false);
+const connected = signal(false);
 let lossy = true;
 const happened: string[] = [];
 vi.doMock('../api/socket.ts', () => ({
-  open,
-  Refused: Error,
+  connected,
+  ApiError: Error,
   async call(_: string, { request_id, question }: { request_id: string; question?: string }) {
     if (request_id.startsWith('lost') && lossy) {
-      open.value = false;
+      connected.value = false;
       throw { passing: true };
     }
     if (question) throw new Error('no polls here');
@@ -21,13 +21,13 @@ vi.doMock('../api/socket.ts', () => ({
 const kept = new Map<string, unknown>();
 const save = vi.fn((key: string, value: unknown) => kept.set(key, value));
 vi.doMock('./persist.ts', () => ({ save, load: async (key: string) => new Map([...kept].filter(([k]) => k === key)) }));
-const { again, flush, outbox, post, refuse } = await import('./outbox.ts');
+const { resend, flush, outbox, enqueue, markFailed } = await import('./outbox.ts');
 
 /** afterACut has a small letter for each call that leaves, and a capital for its reply. */
-async function afterACut(...deeds: [string, object][]) {
-  [open.value, happened.length] = [false, 0];
-  const all = deeds.map(([method, request], i) => post(method as never, request as never, { id: 'abcd'[i]! }));
-  open.value = true;
+async function afterACut(...actions: [string, object][]) {
+  [connected.value, happened.length] = [false, 0];
+  const all = actions.map(([method, request], i) => enqueue(method as never, request as never, { id: 'abcd'[i]! }));
+  connected.value = true;
   flush();
   await Promise.all(all);
   return happened.join('');
@@ -60,7 +60,7 @@ it('lets nothing overtake a ban or a block', async () => {
 });
 
 it('writes what leaves at once only once', async () => {
-  await post('Messages.Send', { conversation_id: 1 }, { id: 'quick' });
+  await enqueue('Messages.Send', { conversation_id: 1 }, { id: 'quick' });
   expect(save.mock.calls.filter(([key, value]) => key === 'outbox:quick' && value)).toHaveLength(1);
 });
 
@@ -73,7 +73,7 @@ it('keeps the text of a message from an earlier visit that cannot be scheduled a
   outbox.value = [
     { id: 'late', method: 'Timers.Schedule', at: 1, request: { conversation_id: 1, content: {}, at: 2 } as never },
   ];
-  refuse(outbox.value[0]!, new Error('too late') as never);
+  markFailed(outbox.value[0]!, new Error('too late') as never);
   expect(outbox.value).toEqual([
     { id: 'late', method: 'Messages.Send', at: 1, request: { conversation_id: 1, content: {} }, refused: 'too late' },
   ]);
@@ -90,19 +90,19 @@ it('does not repeat what the server may have forgotten, unless it protects someb
     'Consents.Withdraw',
   ].entries()) {
     const earlier = outbox.value;
-    [outbox.value, open.value] = [[], true];
-    void post(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, {
+    [outbox.value, connected.value] = [[], true];
+    void enqueue(method as never, { conversation_id: i, delete_messages: method === 'Groups.Remove' } as never, {
       id: `lost ${method}`,
     });
     outbox.value = [...earlier, ...outbox.value];
   }
-  for (const id of ['never left', 'sent by another tab']) void post('Messages.Send', { conversation_id: 9 }, { id });
+  for (const id of ['never left', 'sent by another tab']) void enqueue('Messages.Send', { conversation_id: 9 }, { id });
   kept.delete('outbox:sent by another tab');
   await vi.advanceTimersByTimeAsync(48 * 3_600_000);
-  [lossy, open.value] = [false, true];
+  [lossy, connected.value] = [false, true];
   flush();
   await vi.runAllTimersAsync();
-  again('lost Messages.Send');
+  resend('lost Messages.Send');
   await vi.runAllTimersAsync();
   expect(happened.filter((id) => id !== id.toUpperCase())).toEqual([
     'lost Privacy.Block',

@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from 'vitest';
-import { outbox, type Sending } from './outbox.ts';
-import { saidIn } from './pending-messages.ts';
+import { outbox, type OutboxItem } from './outbox.ts';
+import { pendingMessages } from './pending-messages.ts';
 
 const sending = (method: string, request: object) =>
-  ({ id: method, method, request: { conversation_id: 7, ...request }, at: 1 }) as unknown as Sending;
+  ({ id: method, method, request: { conversation_id: 7, ...request }, at: 1 }) as unknown as OutboxItem;
 
 beforeEach(() => {
   outbox.value = [
@@ -15,7 +15,7 @@ beforeEach(() => {
 });
 
 it('messages and polls are on their way in their conversation, a poll as the text that the server makes of it', () => {
-  expect(saidIn(7).map((s) => s.request)).toEqual([
+  expect(pendingMessages(7).map((s) => s.request)).toEqual([
     { conversation_id: 7, content: { text: { text: 'Hi' } }, reply: { seq: 3 } },
     {
       conversation_id: 7,

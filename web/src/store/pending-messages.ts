@@ -1,13 +1,13 @@
 // What the person says, while it is on its way: messages, and polls, which are messages, too.
 
 import type { Content } from '../api/types.gen.ts';
-import { outbox, type Sending } from './outbox.ts';
+import { outbox, type OutboxItem } from './outbox.ts';
 
-const is = <M extends Sending['method']>(sending: Sending, method: M): sending is Sending<M> =>
+const is = <M extends OutboxItem['method']>(sending: OutboxItem, method: M): sending is OutboxItem<M> =>
   sending.method === method;
 
 /** contentOf is what others will read; undefined: nothing is said. */
-export function contentOf(sending: Sending): Content | undefined {
+export function contentOf(sending: OutboxItem): Content | undefined {
   if (is(sending, 'Messages.Send')) return sending.request.content;
   if (!is(sending, 'Polls.Create')) return undefined;
   const { question = '', options = [] } = sending.request;
@@ -15,8 +15,8 @@ export function contentOf(sending: Sending): Content | undefined {
   return { text: { text, entities: [{ type: 'poll', length: question.length }] } };
 }
 
-/** saidIn is everything that is on its way in a conversation, as messages. */
-export const saidIn = (conversation: number): Sending<'Messages.Send'>[] =>
+/** pendingMessages is everything that is on its way in a conversation, as messages. */
+export const pendingMessages = (conversation: number): OutboxItem<'Messages.Send'>[] =>
   outbox.value.flatMap((sending) => {
     const content = sending.request.conversation_id === conversation ? contentOf(sending) : undefined;
     return content

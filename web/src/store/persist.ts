@@ -3,22 +3,22 @@
 
 import { effect } from '@preact/signals';
 
-type Opened = IDBDatabase | undefined;
-let begun: (opened: Promise<Opened>) => void;
-let db = new Promise<Opened>((resolve) => {
+type Database = IDBDatabase | undefined;
+let begun: (opened: Promise<Database>) => void;
+let db = new Promise<Database>((resolve) => {
   begun = resolve;
 }); // Until somebody is signed in, whoever asks waits.
 let name = '';
 const memory = new Map<string, unknown>(); // What could not be stored.
 
-/** place names what this person has on the device. */
-export const place = () => name;
+/** storageKey names what this person has on the device. */
+export const storageKey = () => name;
 
-/** begin opens what one person has on this device. */
-export function begin(tenant: string, user: string) {
+/** openDatabase opens what one person has on this device. */
+export function openDatabase(tenant: string, user: string) {
   name = `kith/${tenant}/${user}`;
   memory.clear();
-  const next = new Promise<Opened>((resolve) => {
+  const next = new Promise<Database>((resolve) => {
     try {
       const request = indexedDB.open(name, 1);
       request.onupgradeneeded = () => request.result.createObjectStore('rows');
@@ -60,8 +60,8 @@ export async function save(key: string, value: unknown): Promise<void> {
   else memory.delete(key);
 }
 
-/** places are where the person has stayed (nearby/locate.ts). They are in local storage, which all tabs read without waiting. */
-export const places = {
+/** savedPlaces are where the person has stayed (nearby/locate.ts). They are in local storage, which all tabs read without waiting. */
+export const savedPlaces = {
   unstored: undefined as string | undefined,
   get(): string | undefined {
     try {
@@ -83,12 +83,12 @@ export const places = {
 
 /** erase forgets everything of this person. */
 export function erase() {
-  places.put(undefined);
-  return eraseCopies();
+  savedPlaces.put(undefined);
+  return eraseCache();
 }
 
-/** eraseCopies leaves their places, which no server could give back. */
-export async function eraseCopies(): Promise<void> {
+/** eraseCache leaves their places, which no server could give back. */
+export async function eraseCache(): Promise<void> {
   memory.clear();
   (await db)?.close();
   db = Promise.resolve(undefined);
@@ -103,8 +103,8 @@ const followed = new Map<string, () => unknown>();
 const changed = new Set<string>();
 let timer = 0;
 
-/** follow saves what read returns whenever it changes. What changes together is saved together. */
-export function follow(key: string, read: () => unknown) {
+/** autosave saves what read returns whenever it changes. What changes together is saved together. */
+export function autosave(key: string, read: () => unknown) {
   followed.set(key, read);
   let first = true;
   effect(() => {
@@ -132,8 +132,8 @@ function write() {
 /** writer says whether this tab writes what all tabs of a person see alike. */
 let writer = false;
 
-/** elect makes one tab the writer: the first, then the next when that one is closed. */
-export function elect() {
+/** electWriter makes one tab the writer: the first, then the next when that one is closed. */
+export function electWriter() {
   addEventListener('pagehide', write);
   const serve = async () => {
     writer = true;
@@ -147,10 +147,10 @@ export function elect() {
   void (navigator.locks?.request(name, serve) ?? serve()); // Browsers have locks only on pages with TLS and on loopback.
 }
 
-/** retire makes this tab delete, instead of write, what came from the server. The next writer brings all that it has. */
-export let retire: () => void;
+/** retireWriter makes this tab delete, instead of write, what came from the server. The next writer brings all that it has. */
+export let retireWriter: () => void;
 const retired = new Promise<void>((resolve) => {
-  retire = resolve;
+  retireWriter = resolve;
 });
 
 const done = <T>(request: IDBRequest<T>) =>

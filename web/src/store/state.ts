@@ -3,10 +3,10 @@
 
 import { computed, signal, type Signal } from '@preact/signals';
 import type { PersonItem, ContactName } from '../api/types.gen.ts';
-import { listed, isMuted, type Dialog } from './dialog.ts';
-import { follow } from './persist.ts';
+import { dialogsIn, isMuted, type Dialog } from './dialog.ts';
+import { autosave } from './persist.ts';
 import { t } from '../i18n/index.ts';
-import { cut, empty, type Log } from './log.ts';
+import { keepNewest, empty, type Log } from './log.ts';
 
 /** me is the user id of the person on this page. */
 export const me = signal('');
@@ -15,12 +15,12 @@ export const me = signal('');
 export const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
 /** The person's own page is among them from when they have written something there. */
 export const chats = computed(() =>
-  listed(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last),
+  dialogsIn(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last),
 );
-export const archived = computed(() => listed(dialogs.value.values(), 'archive'));
-export const tribes = computed(() => listed(dialogs.value.values(), 'tribes'));
+export const archived = computed(() => dialogsIn(dialogs.value.values(), 'archive'));
+export const tribes = computed(() => dialogsIn(dialogs.value.values(), 'tribes'));
 /** requests are those of strangers who have written, not of those who have only opened a chat. */
-export const requests = computed(() => listed(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
+export const requests = computed(() => dialogsIn(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 
 /** unread counts the chats with something new; muted ones do not count. */
 export const unread = computed(
@@ -29,7 +29,7 @@ export const unread = computed(
 
 export const dialog = (conversation: number) => dialogs.value.get(conversation);
 
-export function change(conversation: number, how: (dialog: Dialog) => Dialog) {
+export function updateDialog(conversation: number, how: (dialog: Dialog) => Dialog) {
   const old = dialogs.value.get(conversation);
   if (!old) return;
   const next = how(old);
@@ -48,7 +48,7 @@ export function log(conversation: number): Signal<Log> {
   if (!there) {
     const fresh = (there = signal(empty));
     logs.set(conversation, fresh);
-    follow(`log:${conversation}`, () => cut(fresh.value, keptMessages));
+    autosave(`log:${conversation}`, () => keepNewest(fresh.value, keptMessages));
   }
   return there;
 }
@@ -78,8 +78,8 @@ export function person(id: string): Person {
   return there.value;
 }
 
-/** whenAsked is who finds out about people. */
-export const whenAsked = (how: typeof ask) => {
+/** setPersonLoader is who finds out about people. */
+export const setPersonLoader = (how: typeof ask) => {
   ask = how;
 };
 
@@ -92,8 +92,8 @@ function askNow() {
 /** heads is how many people are known. */
 const heads = signal(0);
 
-/** learn writes down what the server says about people. */
-export function learn(known: Iterable<Partial<Person> & { user_id: string }>, kept = false) {
+/** updatePeople writes down what the server says about people. */
+export function updatePeople(known: Iterable<Partial<Person> & { user_id: string }>, kept = false) {
   for (const k of known) {
     if (!kept && 'first_name' in k) current.add(k.user_id);
     const there = people.get(k.user_id);
@@ -103,19 +103,19 @@ export function learn(known: Iterable<Partial<Person> & { user_id: string }>, ke
   heads.value = people.size;
 }
 
-/** meet writes down whole cards: what they leave out is gone. */
-export const meet = (cards: PersonItem[] = []) => learn(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
+/** replacePeople writes down whole cards: what they leave out is gone. */
+export const replacePeople = (cards: PersonItem[] = []) => updatePeople(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
 /** Only those who may write to somebody get their username with each card. Others keep the one by which they have found them. */
 const complete = (card: PersonItem) =>
   ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
 
 /** seen are the people whose latest card the server sends by itself. Others may say less: they do not know where the two meet. */
 const seen = new Set<string>();
-export function see(card: PersonItem) {
+export function setWatchedPerson(card: PersonItem) {
   seen.add(card.user_id!);
-  learn([complete(card)]);
+  updatePeople([complete(card)]);
 }
-export const unsee = (id: string) => seen.delete(id);
+export const unwatchPerson = (id: string) => seen.delete(id);
 const empties: PersonItem = {
   first_name: undefined,
   last_name: undefined,
@@ -133,7 +133,7 @@ const empties: PersonItem = {
   mark: undefined,
 };
 
-export const everybody = () => {
+export const knownPeople = () => {
   void heads.value;
   return [...people.values()].map((p) => p.value);
 };

@@ -1,22 +1,22 @@
 import { expect, test, vi } from 'vitest';
 import { signal } from '@preact/signals';
 import type { Listener } from '../api/socket.ts';
-import { exhausted, paced } from '../api/throttle.ts';
+import { backOff, throttled } from '../api/throttle.ts';
 import { fromPage, type Log } from './log.ts';
-import { post } from './outbox.ts';
+import { enqueue } from './outbox.ts';
 import { log } from './state.ts';
-import { soon, start, visit } from './sync.ts';
+import { scheduleSync, startSync, trackConversation } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
 vi.mock('../api/socket.ts', () => ({
-  open: signal(true),
+  connected: signal(true),
   connect(_: string, listener: object) {
     replies.listener = listener;
   },
   call: async (method: string) => replies[method] ?? {},
 }));
-vi.mock('../api/session.ts', () => ({ signOuts: {}, random: () => String(Math.random()) }));
-vi.mock('./persist.ts', () => ({ begin() {}, elect() {}, follow() {}, save() {}, load: async () => new Map() }));
+vi.mock('../api/session.ts', () => ({ signOuts: {}, randomId: () => String(Math.random()) }));
+vi.mock('./persist.ts', () => ({ openDatabase() {}, electWriter() {}, autosave() {}, save() {}, load: async () => new Map() }));
 vi.stubGlobal('self', globalThis);
 
 /** synced are the next pages of a sync. */
@@ -30,21 +30,21 @@ const said = (...seqs: number[]) => ({
 const seqs = (conversation: number) => log(conversation).value.rows.map((row) => row.seq);
 
 test('after a recovery of the server, the open chat has its messages, and a repeated reply leaves no gap in another', async () => {
-  await start({ user: 'ann' } as never);
+  await startSync({ user: 'ann' } as never);
   replies['Messages.History'] = said(6);
-  visit(1);
+  trackConversation(1);
   await vi.waitFor(() => expect(seqs(1)).toEqual([6]));
 
   replies['Messages.History'] = said(6, 7, 8);
   const dialogs = [1, 2].map((conversation_id) => ({ dialog: { conversation_id, state: { head: 8 } }, through: 8 }));
   synced.push({ reset: true, token: 'new', dialogs });
-  soon();
+  scheduleSync();
   await vi.waitFor(() => expect(seqs(1)).not.toEqual([6]));
   expect.soft(seqs(1)).toEqual([6, 7, 8]);
 
   for (const seq of [7, 9]) {
     replies['Messages.Send'] = { seq };
-    await post('Messages.Send', { conversation_id: 2, content: {} });
+    await enqueue('Messages.Send', { conversation_id: 2, content: {} });
   }
   expect(seqs(2)).toEqual([9]);
 });
@@ -61,9 +61,9 @@ test('a flood in a chat that is not open fills neither the memory nor the line o
       asked++;
     },
   });
-  exhausted();
+  backOff();
   for (let seq = 901; seq <= 1000; seq++) event('c:3', { type: 'MessageEdited', body: { seq } } as never);
-  paced(() => {
+  throttled(() => {
     before = asked;
   });
   await vi.advanceTimersByTimeAsync(60_000);
@@ -79,7 +79,7 @@ test('what a recovery brings after a sync has overtaken it leaves no gap', async
     events,
   }));
   synced.push({ token: 'newer', dialogs: overtaken });
-  soon();
+  scheduleSync();
   await vi.advanceTimersByTimeAsync(1000);
   for (const channel of ['c:4', 'c:5']) for (const seq of [3, 4, 22]) event(channel, said(seq).events[0] as never);
   expect([seqs(4), seqs(5)]).toEqual([[20, 21, 22], [22]]);
@@ -88,13 +88,13 @@ test('what a recovery brings after a sync has overtaken it leaves no gap', async
 test('an old part on the screen follows a sync, and is given up if the sync cannot say what has happened', async () => {
   vi.useFakeTimers();
   const old = signal<Log | undefined>({ ...fromPage(said(1, 2, 3) as never), after: true });
-  visit(7, old);
+  trackConversation(7, old);
   const syncs = async (news: object) => {
     synced.push({
       token: 'new',
       dialogs: [{ dialog: { conversation_id: 7, state: { head: 900 } }, through: 900, ...news }],
     });
-    soon();
+    scheduleSync();
     await vi.advanceTimersByTimeAsync(120_000);
   };
   await syncs({ events: [{ type: 'MessageRevoked', seq: 900, body: { seq: 1 } }], hidden: [2] });

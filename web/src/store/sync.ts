@@ -3,68 +3,68 @@
 
 import { batch, signal, type Signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
-import { call, connect, ended, hangUp, open, signedOut, watch, type Listener, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connect, closeCode, disconnect, connected, codeSignedOut, watch, type Listener, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import {
-  after,
+  applyEvent,
   beginsAfter,
-  cut,
+  keepNewest,
   empty,
   expired,
   find,
   fromPage,
   isMessage,
   lacks,
-  latest,
+  mergeLatest,
   put,
   without,
   type Log,
   type Message,
 } from './log.ts';
-import { begin, elect, follow, load } from './persist.ts';
-import { outbox, restore, warned, type Sending } from './outbox.ts';
+import { openDatabase, electWriter, autosave, load } from './persist.ts';
+import { outbox, restore, droppedCount, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
-import { allLogs, change, dialogs, everybody, learn, log, me, meet, whenAsked, type Person } from './state.ts';
+import { allLogs, updateDialog, dialogs, knownPeople, updatePeople, log, me, replacePeople, setPersonLoader, type Person } from './state.ts';
 
 /** token says up to where this device knows everything. */
 const token = signal('');
 
-/** start shows what is kept, and connects. */
-export async function start(session: Session) {
+/** startSync shows what is kept, and connects. */
+export async function startSync(session: Session) {
   me.value = session.user;
-  begin(session.tenant, session.user);
-  elect();
+  openDatabase(session.tenant, session.user);
+  electWriter();
   signOuts.onmessage = ({ data }: MessageEvent<Session>) => {
     if (data.user !== session.user || data.tenant !== session.tenant) return;
-    ended.value = signedOut;
-    hangUp();
+    closeCode.value = codeSignedOut;
+    disconnect();
   };
   const kept = await load<unknown>('');
   batch(() => {
     dialogs.value = new Map(((kept.get('dialogs') as dialog.Dialog[]) ?? []).map((d) => [d.conversation_id!, d]));
-    learn((kept.get('people') as Person[] | undefined) ?? [], true);
+    updatePeople((kept.get('people') as Person[] | undefined) ?? [], true);
     for (const [key, value] of kept) if (key.startsWith('log:')) log(Number(key.slice(4))).value = value as Log;
   });
   expire();
   setInterval(expire, 1000);
-  warned.value = (kept.get('warned') as number | undefined) ?? 0;
+  droppedCount.value = (kept.get('warned') as number | undefined) ?? 0;
   token.value = (kept.get('token') as string) ?? '';
-  follow('token', () => token.value);
-  follow('dialogs', () => [...dialogs.value.values()]);
-  follow('people', everybody);
-  whenAsked((ids) => void profiles(ids));
+  autosave('token', () => token.value);
+  autosave('dialogs', () => [...dialogs.value.values()]);
+  autosave('people', knownPeople);
+  setPersonLoader((ids) => void fetchProfiles(ids));
   await restore(settled);
   setInterval(() => {
-    if (open.value && [...dialogs.value.values()].some((d) => d.info?.large)) soon();
-  }, glance);
+    if (connected.value && [...dialogs.value.values()].some((d) => d.info?.large)) scheduleSync();
+  }, pollInterval);
   connect(session.token, listener);
 }
 
 /** expire deletes messages by this device's clock, while the server cannot say that their time is over. */
 function expire() {
-  if (open.value) return;
+  if (connected.value) return;
   const now = Date.now();
   for (const [id, d] of dialogs.value) {
     const there = log(id);
@@ -72,7 +72,7 @@ function expire() {
     const gone = expired([...there.value.rows, ...preview.rows, ...(visited.get(id)?.value?.rows ?? [])], now);
     if (!gone.length) continue;
     changeLog(id, (part) => without(part, gone));
-    change(id, () => ({
+    updateDialog(id, () => ({
       ...d,
       state: { ...d.state, last: without(preview, gone).rows[0] ?? there.value.rows.findLast(isMessage) },
     }));
@@ -82,7 +82,7 @@ function expire() {
 }
 
 /** The events of large conversations do not come by themselves: so often the list asks for them. */
-const glance = 60_000;
+const pollInterval = 60_000;
 
 const listener: Listener = {
   event: (channel, event) => (channel.startsWith('c:') ? happened(Number(channel.slice(2)), event) : own(event)),
@@ -90,18 +90,18 @@ const listener: Listener = {
   connected() {
     catchingUp.value = true;
     void restore(settled);
-    void profiles(unknown.splice(0));
+    void fetchProfiles(unknown.splice(0));
     for (const hear of hearers) hear({ type: 'Connected' });
   },
-  behind: () => soon(),
+  behind: () => scheduleSync(),
 };
 
 /** A feature's part of what events change: see hear. */
-export type Heard = (Event & { conversation?: number }) | { type: 'Connected'; conversation?: number };
-const hearers = new Set<(event: Heard) => void>();
+export type SyncEvent = (Event & { conversation?: number }) | { type: 'Connected'; conversation?: number };
+const hearers = new Set<(event: SyncEvent) => void>();
 
-/** hear tells a feature of every event and signal, and of each new connection. */
-export function hear(what: (event: Heard) => void): () => void {
+/** onEvent tells a feature of every event and signal, and of each new connection. */
+export function onEvent(what: (event: SyncEvent) => void): () => void {
   hearers.add(what);
   return () => hearers.delete(what);
 }
@@ -119,12 +119,12 @@ function happened(conversation: number, event: Event) {
       event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) &&
       beginsAfter(there.value, event.seq!); // By a sync.
     if (!overtaken)
-      changeLog(conversation, (part) => cut(after(part, event), visited.has(conversation) ? Infinity : 4 * page));
-    change(conversation, (d) => dialog.after(d, event, me.value));
+      changeLog(conversation, (part) => keepNewest(applyEvent(part, event), visited.has(conversation) ? Infinity : 4 * pageSize));
+    updateDialog(conversation, (d) => dialog.applyEvent(d, event, me.value));
     tell(event, conversation);
   });
   if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
-  if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large)) soon(); // Only the server knows whether a post is for them.
+  if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large)) scheduleSync(); // Only the server knows whether a post is for them.
 }
 
 /** After these the server is asked how the list is now. */
@@ -156,48 +156,48 @@ const touchesList = new Set<Event['type']>([
 /** own is an event of the person's own log. */
 function own(event: Event) {
   tell(event);
-  if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => after(part, event));
-  if (event.type === 'DialogLeft') forget(event.body.conversation_id!);
+  if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => applyEvent(part, event));
+  if (event.type === 'DialogLeft') dropConversation(event.body.conversation_id!);
   if (event.type === 'ProfileChanged' || event.type === 'MarkChanged' || event.type === 'StatusChanged')
-    void profiles([me.value]);
+    void fetchProfiles([me.value]);
   if (
     event.type === 'ContactChanged' ||
     event.type === 'FriendChanged' ||
     event.type === 'PersonBlocked' ||
     event.type === 'PersonUnblocked'
   ) {
-    paced(
-      () => profiles(event.body.user_id ? [event.body.user_id] : everybody().map((p) => p.user_id)),
+    throttled(
+      () => fetchProfiles(event.body.user_id ? [event.body.user_id] : knownPeople().map((p) => p.user_id)),
       `card ${event.body.user_id}`,
     ); // Without a name it may be anybody.
   }
-  if (touchesList.has(event.type)) soon();
+  if (touchesList.has(event.type)) scheduleSync();
 }
 
 function signalled(event: Event) {
   const conversation = event.channel ? Number(event.channel.slice(2)) : undefined;
   tell(event, conversation);
-  if (event.type === 'OwnRightsChanged') soon();
+  if (event.type === 'OwnRightsChanged') scheduleSync();
   if (!conversation || (event.type !== 'ReadMoved' && event.type !== 'DeliveredMoved')) return;
   const { user_id, seq = 0 } = event.body;
   const read = event.type === 'ReadMoved';
   if (user_id === me.value) {
-    if (read && seq > (dialogs.value.get(conversation)?.state?.read ?? 0)) soon(); // On another device: what is left is counted there.
+    if (read && seq > (dialogs.value.get(conversation)?.state?.read ?? 0)) scheduleSync(); // On another device: what is left is counted there.
     return;
   }
   const mark = read ? 'peer_read' : 'peer_delivered';
-  change(conversation, (d) => ({ ...d, state: { ...d.state, [mark]: Math.max(seq, d.state?.[mark] ?? 0) } }));
+  updateDialog(conversation, (d) => ({ ...d, state: { ...d.state, [mark]: Math.max(seq, d.state?.[mark] ?? 0) } }));
 }
 
 // biome-ignore lint/correctness/noUnusedVariables: `||=` reads it
 let waiting = 0;
 
-/** soon synchronizes, once for everything that happens within a moment. */
-export const soon = () => {
+/** scheduleSync synchronizes, once for everything that happens within a moment. */
+export const scheduleSync = () => {
   waiting ||= self.setTimeout(
     () => {
       waiting = 0;
-      paced(synchronize);
+      throttled(synchronize);
     },
     token.value ? 150 : 0,
   );
@@ -226,7 +226,7 @@ function synchronize(): Promise<void> {
         catchingUp.value = false;
       }
     } catch (no) {
-      if ((no as Refused).passing && open.value) setTimeout(soon, askAgain);
+      if ((no as ApiError).passing && connected.value) setTimeout(scheduleSync, askAgain);
       else catchingUp.value = false; // The next connection goes on where this has ended.
     } finally {
       running = undefined;
@@ -245,7 +245,7 @@ async function pages() {
       if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!)) await renew(d);
     batch(() => {
       if (page.reset) reset();
-      meet(page.people);
+      replacePeople(page.people);
       for (const d of page.dialogs ?? []) synced(d);
       token.value = page.token ?? '';
     });
@@ -255,8 +255,8 @@ async function pages() {
 
 /** renew gets the messages that take the place of those on the screen, so that it is not empty for a moment. */
 async function renew(d: SyncedDialog) {
-  const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: page }).catch(
-    (no: Refused) => {
+  const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: pageSize }).catch(
+    (no: ApiError) => {
       if (no.passing) throw no;
     },
   );
@@ -268,7 +268,7 @@ async function renew(d: SyncedDialog) {
 async function firstScreen() {
   const page = await call('Dialogs.List', { pinned_first: true, people: true, limit: 30 });
   batch(() => {
-    meet(page.people);
+    replacePeople(page.people);
     dialogs.value = new Map((page.dialogs ?? []).map((d) => [d.conversation_id!, d]));
   });
 }
@@ -286,7 +286,7 @@ const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = {
 
 function synced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
   const id = item!.conversation_id!;
-  if (left) return forget(id);
+  if (left) return dropConversation(id);
   for (const { method, request } of outbox.value) {
     // What the person has just set stays.
     const name = settings[method];
@@ -299,19 +299,19 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   );
   dialogs.value = new Map(dialogs.value).set(
     id,
-    newer.reduce((d, event) => dialog.after(d, event, me.value), item!),
+    newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
   );
   if (item!.info?.type !== 'TRIBE') {
     // Its posts are asked for each time.
     if (reset || more) replaceLog(id, { ...fromPage({ events }), before: true });
-    else changeLog(id, (part) => events.reduce(after, part));
-    changeLog(id, (part) => without(newer.reduce(after, part), hidden));
+    else changeLog(id, (part) => events.reduce(applyEvent, part));
+    changeLog(id, (part) => without(newer.reduce(applyEvent, part), hidden));
   }
-  if (untold) change(id, (d) => ({ ...dialog.readTo(d, untold, log(id).value, me.value), untold }));
+  if (untold) updateDialog(id, (d) => ({ ...dialog.readTo(d, untold, log(id).value, me.value), untold }));
 }
 
-/** forget drops what this device has of a conversation that the person has left. */
-export function forget(conversation: number) {
+/** dropConversation drops what this device has of a conversation that the person has left. */
+export function dropConversation(conversation: number) {
   const rest = new Map(dialogs.value);
   rest.delete(conversation);
   dialogs.value = rest;
@@ -319,7 +319,7 @@ export function forget(conversation: number) {
 }
 
 /** settled turns what the server has acknowledged into what everybody sees, before its event comes. */
-function settled(sent: Sending, reply: unknown) {
+function settled(sent: OutboxItem, reply: unknown) {
   const conversation = sent.request.conversation_id;
   const content = contentOf(sent);
   if (
@@ -330,7 +330,7 @@ function settled(sent: Sending, reply: unknown) {
   )
     return; // Comments and the posts of tribes are in no log here.
   const { seq, at } = reply as { seq: number; at: number };
-  const { reply: to, auto_delete_seconds } = (sent as Sending<'Messages.Send'>).request;
+  const { reply: to, auto_delete_seconds } = (sent as OutboxItem<'Messages.Send'>).request;
   const there = log(conversation);
   const body: MessageSent = {
     content,
@@ -347,22 +347,22 @@ function settled(sent: Sending, reply: unknown) {
 const edited = new Map<number, Set<number>>();
 
 function doubtText(conversation: number, seq: number) {
-  if (dialogs.value.get(conversation)?.state?.last?.seq === seq) soon();
+  if (dialogs.value.get(conversation)?.state?.last?.seq === seq) scheduleSync();
   const kept = (seq: number) =>
     log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
   const here = (seq: number) => visited.has(conversation) || kept(seq); // The screen may have an older part.
   if (!here(seq)) return;
   const seqs = (edited.get(conversation) ?? new Set()).add(seq);
   edited.set(conversation, seqs);
-  paced(function next() {
+  throttled(function next() {
     const first = [...seqs].find(kept) ?? [...seqs][0];
     if (first === undefined) return;
     seqs.delete(first);
     if (here(first))
-      again(conversation, first).catch((no: Refused) => {
+      again(conversation, first).catch((no: ApiError) => {
         if (no.passing) setTimeout(doubtText, askAgain, conversation, first);
       });
-    if (seqs.size) queueMicrotask(() => paced(next, seqs));
+    if (seqs.size) queueMicrotask(() => throttled(next, seqs));
   }, seqs);
 }
 
@@ -372,30 +372,30 @@ async function again(conversation: number, seq: number) {
   const message = find(fromPage({ events }), seq)?.body;
   if (!message || find(log(conversation).value, seq)?.body.revoked) return;
   const edit = { type: 'MessageEdited', seq: 0, body: { seq, message } } as Event;
-  changeLog(conversation, (part) => after(part, edit));
+  changeLog(conversation, (part) => applyEvent(part, edit));
   tell(edit, conversation);
 }
 
 /** unknown are the people of whom nobody could be asked without a connection. */
 const unknown: string[] = [];
 
-/** profiles asks how people are now. Who shares a group with them may see more there. */
-export async function profiles(ids: readonly string[], conversation_id?: number) {
+/** fetchProfiles asks how people are now. Who shares a group with them may see more there. */
+export async function fetchProfiles(ids: readonly string[], conversation_id?: number) {
   for (let i = 0; i < ids.length; i += 50) {
     const some = ids.slice(i, i + 50);
     try {
-      meet((await call('People.Get', { user_ids: some, conversation_id })).people);
+      replacePeople((await call('People.Get', { user_ids: some, conversation_id })).people);
     } catch {
       unknown.push(...some);
     }
   }
 }
 
-/** An Old part of a log is where a jump has led, if the newest part does not go back to there. */
-export type Old = Signal<Log | undefined>;
+/** DetachedLog part of a log is where a jump has led, if the newest part does not go back to there. */
+export type DetachedLog = Signal<Log | undefined>;
 
 /** visited are the conversations on the screen. */
-const visited = new Map<number, Old | undefined>();
+const visited = new Map<number, DetachedLog | undefined>();
 
 /** changeLog changes all that this device has of a log: the newest part, and an old one. */
 function changeLog(conversation: number, how: (part: Log) => Log) {
@@ -409,22 +409,22 @@ function replaceLog(conversation: number, newest: Log) {
   log(conversation).value = newest;
 }
 
-/** visit keeps the newest part of a conversation up to date while it is on the screen, and an old one. */
-export function visit(conversation: number, old?: Old): () => void {
+/** trackConversation keeps the newest part of a conversation up to date while it is on the screen, and an old one. */
+export function trackConversation(conversation: number, old?: DetachedLog): () => void {
   const refresh = () =>
-    call('Messages.History', { conversation_id: conversation, limit: page }).then(
+    call('Messages.History', { conversation_id: conversation, limit: pageSize }).then(
       (newest) => {
-        log(conversation).value = latest(log(conversation).value, newest);
+        log(conversation).value = mergeLatest(log(conversation).value, newest);
       },
       () => {},
     ); // Offline: what is kept is shown.
   const there = log(conversation).value;
-  if (there.before && there.rows.length < page) void refresh();
+  if (there.before && there.rows.length < pageSize) void refresh();
   visited.set(conversation, old);
   const stop = dialogs.value.get(conversation)?.info?.large ? watch(conversation, listener, refresh) : undefined;
-  if (stop && open.value) {
+  if (stop && connected.value) {
     catchingUp.value = true;
-    soon();
+    scheduleSync();
   } // Nobody has told this device what was written and deleted there.
   return () => {
     if (visited.get(conversation) === old) visited.delete(conversation);
@@ -432,11 +432,11 @@ export function visit(conversation: number, old?: Old): () => void {
   };
 }
 
-/** doubt makes the screens of a tribe or a page ask again for what they show. */
-export const doubt = (conversation: number) => tell({ type: 'AccessChanged', body: {} } as Event, conversation);
+/** invalidate makes the screens of a tribe or a page ask again for what they show. */
+export const invalidate = (conversation: number) => tell({ type: 'AccessChanged', body: {} } as Event, conversation);
 
-/** overhear hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
-export const overhear = (conversation: number) => watch(conversation, listener, () => doubt(conversation));
+/** watchConversation hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
+export const watchConversation = (conversation: number) => watch(conversation, listener, () => invalidate(conversation));
 
-/** page is how many messages are loaded at a time. */
-export const page = 60;
+/** pageSize is how many messages are loaded at a time. */
+export const pageSize = 60;

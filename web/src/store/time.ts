@@ -2,19 +2,19 @@
 
 import { signal } from '@preact/signals';
 
-/** A Reading is what the server's clock has said, and when that was on this device. */
-export interface Reading {
+/** ClockSample is what the server's clock has said, and when that was on this device. */
+export interface ClockSample {
   server: number;
   device: number;
   speed: number;
 }
 
-let reading: Reading = { server: 0, device: 0, speed: 1 };
+let reading: ClockSample = { server: 0, device: 0, speed: 1 };
 
 /** speed is a signal, so that a timer which was set before the server has said it is set again. */
 const speed = signal(1);
 
-export const setTime = (to: Reading) => {
+export const setTime = (to: ClockSample) => {
   reading = to;
   speed.value = to.speed;
 };
@@ -22,5 +22,5 @@ export const setTime = (to: Reading) => {
 /** serverNow is this device's time until the server has said its own. */
 export const serverNow = (device = Date.now()) => reading.server + (device - reading.device) * reading.speed;
 
-/** onDevice is how long it takes until a time has passed on the server, in ms, but at least a second. */
-export const onDevice = (ms: number) => Math.max(1000, ms / speed.value);
+/** toDeviceDelay is how long it takes until a time has passed on the server, in ms, but at least a second. */
+export const toDeviceDelay = (ms: number) => Math.max(1000, ms / speed.value);

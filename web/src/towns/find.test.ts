@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { find, townsIn } from './find.ts';
+import { find, parseTowns } from './find.ts';
 import list from './towns.txt?raw';
 
 test('a town is found in three scripts, without accents, and by its whole name before larger ones', () => {
-  const towns = townsIn(list);
+  const towns = parseTowns(list);
   const first = (typed: string) =>
     find(towns, typed)
       .slice(0, 1)

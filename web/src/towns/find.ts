@@ -1,10 +1,10 @@
 // Finds towns by their names in the page, so that the server learns nothing of what is typed. web/towns.mjs writes the list.
 
 import type { Point } from '../ui/geo.ts';
-import { plain } from '../i18n/search.ts';
+import { foldText } from '../i18n/search.ts';
 
-/** A Chosen is a point with the name under which somebody has chosen it. */
-export interface Chosen extends Required<Point> {
+/** NamedPoint is a point with the name under which somebody has chosen it. */
+export interface NamedPoint extends Required<Point> {
   name: string;
   country?: string;
 }
@@ -23,12 +23,12 @@ const struck: Record<string, string> = { ø: 'o', ł: 'l', đ: 'd', ı: 'i', ß:
 
 /** A key has a space before each word. */
 const keyOf = (name: string) =>
-  ` ${plain(name)
+  ` ${foldText(name)
     .replace(/[øłđıß]/g, (letter) => struck[letter]!)
     .replace(/[^\p{L}\p{N}]+/gu, ' ')
     .trim()}`;
 
-export const townsIn = (list: string): Town[] =>
+export const parseTowns = (list: string): Town[] =>
   list
     .trim()
     .split('\n')
@@ -38,7 +38,7 @@ export const townsIn = (list: string): Town[] =>
     });
 
 /** find returns the towns with this name, and then the largest ones with a word that begins so. */
-export function find(towns: readonly Town[], typed: string): Chosen[] {
+export function find(towns: readonly Town[], typed: string): NamedPoint[] {
   const sought = keyOf(typed).replace(/(?<=\p{Script=Han}{2})市$/u, ''); // "City", which most names lack.
   if (!sought.trim()) return [];
   return towns

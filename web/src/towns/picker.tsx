@@ -4,11 +4,11 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { pointIn, pointInWords } from '../nearby/spots.ts';
+import { parsePoint, formatPoint } from '../nearby/spots.ts';
 import { language, t } from '../i18n/all.ts';
-import { find, townsIn, type Chosen, type Town } from './find.ts';
+import { find, parseTowns, type NamedPoint, type Town } from './find.ts';
 import list from './towns.txt?url';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 import './towns.css';
 
 /** towns are loaded at the first letter; null: that has failed, and is tried again at the next. */
@@ -19,15 +19,15 @@ async function load() {
   if (loading) return;
   loading = true;
   const answer = await fetch(list).catch(() => undefined);
-  towns.value = answer?.ok ? await answer.text().then(townsIn, () => null) : null;
+  towns.value = answer?.ok ? await answer.text().then(parseTowns, () => null) : null;
   loading = Boolean(towns.value);
 }
 
-export const choosePlace = (choose: (place: Chosen) => void) =>
+export const choosePlace = (choose: (place: NamedPoint) => void) =>
   openSheet(() => (
-    <Sheet title={say.choose}>
+    <Sheet title={strings.choose}>
       <div class="pad scroll">
-        <Where
+        <PlacePicker
           first
           choose={(place) => {
             closeSheet();
@@ -38,11 +38,11 @@ export const choosePlace = (choose: (place: Chosen) => void) =>
     </Sheet>
   ));
 
-/** Where takes the keyboard if it is the `first` thing in its sheet. */
-export function Where({ choose, first }: { choose: (place: Chosen) => void; first?: boolean }) {
+/** PlacePicker takes the keyboard if it is the `first` thing in its sheet. */
+export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => void; first?: boolean }) {
   const typed = useSignal('');
-  const point = pointIn(typed.value);
-  const found: Chosen[] = point ? [{ ...point, name: pointInWords(point) }] : find(towns.value ?? [], typed.value);
+  const point = parsePoint(typed.value);
+  const found: NamedPoint[] = point ? [{ ...point, name: formatPoint(point) }] : find(towns.value ?? [], typed.value);
   const countries = new Intl.DisplayNames(language.value, { type: 'region' });
   const type = (text: string) => {
     typed.value = text;
@@ -67,16 +67,16 @@ export function Where({ choose, first }: { choose: (place: Chosen) => void; firs
           autofocus={first}
           autocomplete="off"
           maxLength={100}
-          placeholder={say.town}
-          aria-label={say.town}
+          placeholder={strings.town}
+          aria-label={strings.town}
           value={typed.value}
           onInput={(e) => type(e.currentTarget.value)}
           onKeyDown={enter}
         />
       </label>
-      <div class="menu" role="group" aria-label={say.towns}>
+      <div class="menu" role="group" aria-label={strings.towns}>
         {found.map((place) => (
-          <button type="button" key={pointInWords(place) + place.name} onClick={() => choose(place)}>
+          <button type="button" key={formatPoint(place) + place.name} onClick={() => choose(place)}>
             <Icon name="place" small />
             <span class="grow cut" dir="auto">
               {place.name}
@@ -86,7 +86,7 @@ export function Where({ choose, first }: { choose: (place: Chosen) => void; firs
         ))}
       </div>
       <p class="small soft" role="status">
-        {found.length || waits || !typed.value.trim() ? say.says : towns.value === null ? t.notLoaded : say.none}
+        {found.length || waits || !typed.value.trim() ? strings.says : towns.value === null ? t.notLoaded : strings.none}
       </p>
     </div>
   );

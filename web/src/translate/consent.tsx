@@ -1,38 +1,38 @@
 // Before anything leaves: who gets what, into which language, and whether the person agrees.
 
 import { useSignal } from '@preact/signals';
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { ConsentItem, Processor } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { Choice } from '../ui/rows.tsx';
+import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { language, t } from '../i18n/index.ts';
-import { asked } from './state.ts';
-import { askOffer, chooseLanguage, into, offer, setAsked } from './requests.ts';
-import { named, say } from './strings.ts';
+import { requested } from './state.ts';
+import { fetchOffer, chooseLanguage, targetLanguage, offer, setRequested } from './requests.ts';
+import { languageName, strings } from './strings.ts';
 
-/** sentence returns why something has failed. */
-export const sentence = (no: unknown) => (no as Refused).message || say.noConnection;
+/** errorMessage returns why something has failed. */
+export const errorMessage = (no: unknown) => (no as ApiError).message || strings.noConnection;
 
 /** toggle shows or hides a translation or a transcript: see `asked`. With choose, the person is asked for the language in any case. */
 export async function toggle(what: string, voice?: boolean, choose?: boolean) {
-  if (!choose && asked.value.includes(what)) return setAsked(asked.value.filter((one) => one !== what));
+  if (!choose && requested.value.includes(what)) return setRequested(requested.value.filter((one) => one !== what));
   const show = () => {
-    if (!asked.value.includes(what)) setAsked([...asked.value, what]);
+    if (!requested.value.includes(what)) setRequested([...requested.value, what]);
   };
   try {
     const [{ consents }, { translator, transcriber, languages = [] }] = await Promise.all([
       call('Consents.List', {}),
-      askOffer(),
+      fetchOffer(),
     ]);
     const consent = consents?.find((c) => c.purpose === (voice ? 'transcription' : 'translation'));
     const who = voice ? transcriber : translator;
-    if (!consent || !who || (!voice && !languages.length)) refusal.value = say.notNow;
-    else if (consent.given && !choose && (voice || languages.includes(into.value))) show();
-    else openSheet(() => <Agree consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
+    if (!consent || !who || (!voice && !languages.length)) lastError.value = strings.notNow;
+    else if (consent.given && !choose && (voice || languages.includes(targetLanguage.value))) show();
+    else openSheet(() => <ConsentSheet consent={consent} who={who} languages={voice ? [] : languages} then={show} />);
   } catch (no) {
-    refusal.value = sentence(no);
+    lastError.value = errorMessage(no);
   }
 }
 
@@ -40,10 +40,10 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
 function likely(languages: string[]): string {
   const alike = (wanted: string) =>
     languages.find((code) => code === wanted) ?? languages.find((code) => code.split('-')[0] === wanted.split('-')[0]);
-  return [into.value, language.value, ...navigator.languages].map(alike).find(Boolean) ?? languages[0] ?? '';
+  return [targetLanguage.value, language.value, ...navigator.languages].map(alike).find(Boolean) ?? languages[0] ?? '';
 }
 
-function Agree({
+function ConsentSheet({
   consent: { purpose, version, given },
   who,
   languages,
@@ -56,7 +56,7 @@ function Agree({
 }) {
   const chosen = useSignal(likely(languages));
   const wrong = useSignal('');
-  const words = languages.length ? say.text : say.voice;
+  const words = languages.length ? strings.text : strings.voice;
   const agree = async () => {
     try {
       if (!given) await call('Consents.Give', { purpose, version });
@@ -64,11 +64,11 @@ function Agree({
       closeSheet();
       then();
     } catch (no) {
-      wrong.value = sentence(no);
+      wrong.value = errorMessage(no);
     }
   };
   const among = languages
-    .map((code) => [code, named(code)] as const)
+    .map((code) => [code, languageName(code)] as const)
     .sort((a, b) => a[1].localeCompare(b[1], language.value));
   return (
     <Sheet title={words.title}>
@@ -77,7 +77,7 @@ function Agree({
         <div class="processor">
           <p>
             <b dir="auto">{who.name}</b>
-            <span class={who.local ? 'chip on' : 'chip'}>{who.local ? say.local : say.elsewhere}</span>
+            <span class={who.local ? 'chip on' : 'chip'}>{who.local ? strings.local : strings.elsewhere}</span>
           </p>
           <ul class="small">
             {who.fields?.map((f) => (
@@ -88,7 +88,7 @@ function Agree({
             ))}
             <li class="soft">
               <Icon name="x" small />
-              {say.never}
+              {strings.never}
             </li>
           </ul>
         </div>
@@ -96,17 +96,17 @@ function Agree({
         <p class="small onward">
           {who.privacy && (
             <a href={who.privacy} target="_blank" rel="noreferrer">
-              {say.privacy}
+              {strings.privacy}
             </a>
           )}
           <a href={`${offer.value?.path}&language=${language.value}#${who.id}`} target="_blank" rel="noopener">
-            {say.register}
+            {strings.register}
           </a>
         </p>
         {among.length > 0 && (
           <ul class="rows">
-            <Choice
-              name={say.into}
+            <Select
+              name={strings.into}
               now={chosen.value}
               among={among}
               set={(code) => {
@@ -122,10 +122,10 @@ function Agree({
         )}
         <footer class="ends">
           <button class="button" onClick={closeSheet}>
-            {given ? t.cancel : say.no}
+            {given ? t.cancel : strings.no}
           </button>
           <button class={given ? 'button main' : 'button'} onClick={() => void agree()}>
-            {given ? t.translate : say.yes}
+            {given ? t.translate : strings.yes}
           </button>
         </footer>
       </div>

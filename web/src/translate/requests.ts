@@ -1,28 +1,28 @@
 // Asks the server for translations and transcripts. They are never stored on the device.
 
 import { signal } from '@preact/signals';
-import { knock } from '../api/http.ts';
-import type { Refused } from '../api/socket.ts';
+import { httpCall } from '../api/http.ts';
+import type { ApiError } from '../api/socket.ts';
 import type { TranslateResponse, TranslationCapabilitiesResponse } from '../api/types.gen.ts';
 import { load, save } from '../store/persist.ts';
-import { hear } from '../store/sync.ts';
+import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
-import { asked } from './state.ts';
+import { requested } from './state.ts';
 
-/** into is the language that the person has chosen; empty: none yet. */
-export const into = signal((await load<string>('into')).get('into') ?? '');
+/** targetLanguage is the language that the person has chosen; empty: none yet. */
+export const targetLanguage = signal((await load<string>('into')).get('into') ?? '');
 
 export function chooseLanguage(code: string) {
-  into.value = code;
+  targetLanguage.value = code;
   void save('into', code);
 }
 
 export const offer = signal<TranslationCapabilitiesResponse | undefined>(undefined);
-export const askOffer = async () =>
-  (offer.value = await knock('Translations.Capabilities', { language: language.value }));
+export const fetchOffer = async () =>
+  (offer.value = await httpCall('Translations.Capabilities', { language: language.value }));
 
-export function setAsked(now: readonly string[]) {
-  asked.value = now;
+export function setRequested(now: readonly string[]) {
+  requested.value = now;
   void save(
     'translated',
     now.filter((one) => !one.includes('/')),
@@ -32,19 +32,19 @@ export function setAsked(now: readonly string[]) {
 /** results go with their content: an edited message has another one, and a deleted one none. */
 export let results = new WeakMap<object, TranslateResponse & { into: string }>();
 
-hear((event) => {
+onEvent((event) => {
   if (event.type !== 'ConsentWithdrawn') return;
   const { purpose } = event.body;
   if (purpose !== 'translation' && purpose !== 'transcription') return;
   results = new WeakMap();
-  setAsked(purpose === 'translation' ? [] : asked.value.filter((one) => !one.includes('/')));
+  setRequested(purpose === 'translation' ? [] : requested.value.filter((one) => !one.includes('/')));
 });
 
 /** The server takes three requests of a person at a time. One is left for their other devices. */
 let free = 2;
 const waiting: (() => void)[] = [];
-/** patience is a little more than the server's, in ms. */
-const patience = 150_000;
+/** requestTimeout is a little more than the server's, in ms. */
+const requestTimeout = 150_000;
 /** When the server asks for a pause, it gets so many of so many ms. */
 const [pauses, pause] = [5, 1500];
 
@@ -63,10 +63,10 @@ export async function fetchResult(
     for (let n = 0; wanted(); n++) {
       try {
         return await (to
-          ? knock('Translations.Translate', { ...place, language: to }, patience)
-          : knock('Translations.Transcribe', place, patience));
+          ? httpCall('Translations.Translate', { ...place, language: to }, requestTimeout)
+          : httpCall('Translations.Transcribe', place, requestTimeout));
       } catch (no) {
-        if ((no as Refused).code !== 'exhausted' || n === pauses) throw no;
+        if ((no as ApiError).code !== 'exhausted' || n === pauses) throw no;
         await new Promise((resolve) => {
           setTimeout(resolve, pause);
         });

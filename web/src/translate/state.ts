@@ -4,10 +4,10 @@ import { signal } from '@preact/signals';
 import type { Dialog } from '../store/dialog.ts';
 import { load } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 
 /** purposes are those for which this server asks. "translation" and "transcription" are among them if it can do that. */
-export const purposes = mine<readonly (string | undefined)[]>({
+export const purposes = userResource<readonly (string | undefined)[]>({
   key: 'purposes',
   first: [],
   events: [],
@@ -15,21 +15,21 @@ export const purposes = mine<readonly (string | undefined)[]>({
   ask: async (from) => (await from('Consents.List', {})).consents?.map((c) => c.purpose) ?? [],
 });
 
-/** asked has "chat/seq" for a message, and "chat" for all that others write there. The device keeps only the chats. */
-export const asked = signal<readonly string[]>([]);
+/** requested has "chat/seq" for a message, and "chat" for all that others write there. The device keeps only the chats. */
+export const requested = signal<readonly string[]>([]);
 void load<string[]>('translated').then((kept) => {
-  asked.value = [...asked.value, ...(kept.get('translated') ?? [])];
+  requested.value = [...requested.value, ...(kept.get('translated') ?? [])];
 });
 
-export const isAsked = (d: Dialog, seq?: number) =>
-  !d.info?.protected && asked.value.includes(`${d.conversation_id}${seq ? `/${seq}` : ''}`);
+export const isRequested = (d: Dialog, seq?: number) =>
+  !d.info?.protected && requested.value.includes(`${d.conversation_id}${seq ? `/${seq}` : ''}`);
 
-/** mayLeave says whether the server would pass on a chat, or one of its messages. */
-export const mayLeave = (d: Dialog, body?: Message['body']) =>
+/** isTranslatable says whether the server would pass on a chat, or one of its messages. */
+export const isTranslatable = (d: Dialog, body?: Message['body']) =>
   !d.info?.protected &&
   !body?.auto_delete_seconds &&
   !body?.forwarded?.ephemeral &&
   !body?.content?.image?.once &&
   purposes.value.includes(body?.content?.voice ? 'transcription' : 'translation');
 
-export const translating = () => import('./view.tsx');
+export const loadTranslationView = () => import('./view.tsx');

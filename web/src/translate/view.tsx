@@ -2,15 +2,15 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open, type Refused } from '../api/socket.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
 import type { Content } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
-import { sentence, toggle } from './consent.tsx';
-import { fetchResult, into, results } from './requests.ts';
+import { errorMessage, toggle } from './consent.tsx';
+import { fetchResult, targetLanguage, results } from './requests.ts';
 import './translate.css';
-import { named, say } from './strings.ts';
+import { languageName, strings } from './strings.ts';
 
 export { toggle };
 
@@ -24,15 +24,15 @@ interface Props {
   chosen: boolean; // The person has asked for this message, and not only for its chat. Otherwise nothing is shown but a result.
 }
 
-export function Translated({ conversation, seq, content, chosen }: Props) {
-  const to = content.voice ? '' : into.value;
+export function MessageTranslation({ conversation, seq, content, chosen }: Props) {
+  const to = content.voice ? '' : targetLanguage.value;
   const has = content.voice ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
   const box = useRef<HTMLDivElement>(null);
-  const failed = useSignal<Refused | undefined>(undefined);
+  const failed = useSignal<ApiError | undefined>(undefined);
   const turn = useSignal(0); // It changes when there is a result, and to try again.
   const known = results.get(content);
   const result = known?.into === to ? known : undefined;
-  const paused = !chosen && (Boolean(stopped.value) || !open.value);
+  const paused = !chosen && (Boolean(stopped.value) || !connected.value);
   void turn.value;
   useEffect(() => {
     if (!has || result || paused) return;
@@ -49,13 +49,13 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
           turn.value++;
         }
       } catch (error) {
-        const no = error as Refused;
+        const no = error as ApiError;
         if (here && chosen) failed.value = no;
         else if (
           here &&
           (no.passing || (no.code === 'denied' && !(await agreed())) || (no.code === 'too_large' && !isLong(content)))
         )
-          stopped.value = sentence(no);
+          stopped.value = errorMessage(no);
       }
     };
     failed.value = undefined;
@@ -71,7 +71,7 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
   }, [content, to, chosen, paused, turn.value]);
 
   if (!has || (!chosen && !result?.text)) return <div ref={box} hidden />;
-  const words = content.voice ? say.voice : say.text;
+  const words = content.voice ? strings.voice : strings.text;
   return (
     <div ref={box} class="translated" role={chosen ? 'status' : undefined}>
       {result?.text ? (
@@ -82,7 +82,7 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
         <p class="soft">{words.empty}</p>
       ) : failed.value ? (
         <p class="soft refused">
-          {sentence(failed.value)}{' '}
+          {errorMessage(failed.value)}{' '}
           {failed.value.passing && (
             <button
               onClick={() => {
@@ -112,13 +112,13 @@ export function Translated({ conversation, seq, content, chosen }: Props) {
             onClick={() => void toggle(`${conversation}/${seq}`, false, true)}
           >
             <Icon name="globe" small />
-            {result?.text ? say.made(result.from && named(result.from), named(to)) : named(to)}
+            {result?.text ? strings.made(result.from && languageName(result.from), languageName(to)) : languageName(to)}
           </button>
         ) : (
           result?.text && (
             <span class="how">
               <Icon name="mic" small />
-              {say.heard}
+              {strings.heard}
             </span>
           )
         ))}
@@ -136,15 +136,15 @@ const agreed = () =>
 /** The server translates no text of more than 5,000 characters. */
 const isLong = (content: Content) => [...(content.text?.text ?? '')].length > 5000;
 
-export function Translating({ conversation }: { conversation: number }) {
+export function TranslationBanner({ conversation }: { conversation: number }) {
   useEffect(() => {
     stopped.value = '';
-  }, [conversation, into.value, open.value]);
+  }, [conversation, targetLanguage.value, connected.value]);
   return (
     <p class="kept small translating">
       <Icon name={stopped.value ? 'warn' : 'globe'} small />
       <span class="refused soft" role="status">
-        {stopped.value || say.translating}
+        {stopped.value || strings.translating}
       </span>
       {stopped.value ? (
         <button
@@ -157,7 +157,7 @@ export function Translating({ conversation }: { conversation: number }) {
         </button>
       ) : (
         <button class="value" aria-haspopup="dialog" onClick={() => void toggle(`${conversation}`, false, true)}>
-          {into.value ? named(into.value) : say.into}
+          {targetLanguage.value ? languageName(targetLanguage.value) : strings.into}
           <Icon name="down" small />
         </button>
       )}

@@ -4,11 +4,11 @@ import { useSignal } from '@preact/signals';
 import type { GetTribeResponse } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
-import { discovers } from './discovery.ts';
+import { discoveryEnabled } from './discovery.ts';
 import { Cover } from './common.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export function Front({ tribe }: { tribe: GetTribeResponse }) {
+export function TribeIntro({ tribe }: { tribe: GetTribeResponse }) {
   const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
   const middle = useSignal(''); // The grid is too large to load it unasked.
   return (
@@ -19,7 +19,7 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
         {tags && (
           <p class="topics">
             {tags.map((tag) => (
-              <a key={tag} class="chip" href={discovers.value ? toTribe('discover', tag) : undefined}>
+              <a key={tag} class="chip" href={discoveryEnabled.value ? toTribe('discover', tag) : undefined}>
                 <span class="cut" dir="auto">
                   {tag}
                 </span>
@@ -29,24 +29,24 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
         )}
         <p class="fact small">
           <Icon name={visibility === 'PUBLIC' ? 'globe' : visibility === 'LISTED' ? 'eye' : 'lock'} small />
-          <span>{say.visibilitySays[visibility]}</span>
+          <span>{strings.visibilitySays[visibility]}</span>
         </p>
         {home && (
           <p class="fact small">
             <Icon name="place" small />
             <span aria-live="polite">
               {middle.value ? (
-                say.homeAround(middle.value)
+                strings.homeAround(middle.value)
               ) : (
                 <button
                   class="further"
                   onClick={() =>
                     void import('./home-area.ts').then((m) => {
-                      middle.value = m.middleOf(home);
+                      middle.value = m.formatCenter(home);
                     })
                   }
                 >
-                  {say.showHome}
+                  {strings.showHome}
                 </button>
               )}
             </span>
@@ -57,8 +57,8 @@ export function Front({ tribe }: { tribe: GetTribeResponse }) {
   );
 }
 
-/** Laws has a rule for each line. It numbers them itself. */
-export function Laws({ rules, most, further }: { rules: string; most?: number; further?: string }) {
+/** TribeRules has a rule for each line. It numbers them itself. */
+export function TribeRules({ rules, most, further }: { rules: string; most?: number; further?: string }) {
   const lines = rules
     .split('\n')
     .map((line) => line.replace(/^\s*(\d+[.)]\s|\d+、|[-•*]\s)\s*/, '').trim())
@@ -74,7 +74,7 @@ export function Laws({ rules, most, further }: { rules: string; most?: number; f
       </ol>
       {most && lines.length > most && (
         <a class="further" href={further}>
-          {say.allRules}
+          {strings.allRules}
         </a>
       )}
     </>

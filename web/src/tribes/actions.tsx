@@ -4,30 +4,30 @@ import { useSignal } from '@preact/signals';
 import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
 import { takesCaption } from '../files/content.ts';
 import { openRemind } from '../catchup/entry.ts';
-import { openMenu, type Item, type placeOf } from '../ui/menu.tsx';
+import { openMenu, type MenuItem, type menuPosition } from '../ui/menu.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { meetupOf } from '../messages/preview.ts';
 import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
-import { isOver, isPoll, pollNow } from '../messages/polls.ts';
-import { go, toTribe } from '../route.ts';
+import { isOver, isPoll, pollState } from '../messages/polls.ts';
+import { navigate, toTribe } from '../route.ts';
 import type { Message } from '../store/log.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { same } from './activity.ts';
+import { samePost } from './activity.ts';
 import { favourites } from './state.ts';
 import { toList, toPost, type Rights } from './common.tsx';
 import { authorOf, isAlbum, textOf } from './post.tsx';
-import type { Talk } from './thread.tsx';
+import type { ThreadContext } from './thread.tsx';
 import { translate } from './translation.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-export type At = ReturnType<typeof placeOf>;
+export type MenuAnchor = ReturnType<typeof menuPosition>;
 
-/** quietly is for what the page says by itself if the server refuses it. */
-export const quietly = () => {};
+/** withoutToast is for what the page says by itself if the server refuses it. */
+export const withoutToast = () => {};
 
 /** refocus keeps the keyboard among the posts when what had the focus is deleted. */
 const refocus = () =>
@@ -38,11 +38,11 @@ const refocus = () =>
         ?.focus({ preventScroll: true });
   });
 
-export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
+export function postMenu(at: MenuAnchor, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content, comments_closed } = item;
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
-  const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => same(f, item))];
-  const poll = isPoll(item) && pollNow(conversation_id, seq);
+  const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => samePost(f, item))];
+  const poll = isPoll(item) && pollState(conversation_id, seq);
   const editable =
     mine &&
     d &&
@@ -54,30 +54,30 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./editor.tsx');
   const remove = (reason?: string) => {
-    if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) go(toList(item));
-    return post('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
+    if (`${location.hash}/`.startsWith(`${toPost(item)}/`)) navigate(toList(item));
+    return enqueue('Messages.Revoke', { conversation_id, seq, reason }).then(renew).then(refocus);
   };
   openMenu(
     at,
-    say.postMenu,
+    strings.postMenu,
     [
       editable && { icon: 'write', name: t.edit, act: () => void writing().then((m) => m.edit(item, renew)) },
       mine && {
         icon: 'eye',
-        name: say.changeReaders,
+        name: strings.changeReaders,
         act: () => void writing().then((m) => m.changeReaders(item, renew)),
       },
       (mine || moderates) && {
         icon: comments_closed ? 'chats' : 'lock',
-        name: comments_closed ? say.openComments : say.closeComments,
+        name: comments_closed ? strings.openComments : strings.closeComments,
         act: () =>
-          void post('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, quietly),
+          void enqueue('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, withoutToast),
       },
       Boolean(poll && !isOver(poll)) &&
         (mine || moderates) && {
           icon: 'poll',
           name: t.closePoll,
-          act: () => void post('Polls.Close', { conversation_id, seq }),
+          act: () => void enqueue('Polls.Close', { conversation_id, seq }),
         },
       rights.includes('PIN') && {
         icon: 'pin',
@@ -86,11 +86,11 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
       },
       kept && {
         icon: 'box',
-        name: say.toFolder,
+        name: strings.toFolder,
         act: () =>
-          askFor({
-            title: say.toFolder,
-            field: say.folder,
+          promptText({
+            title: strings.toFolder,
+            field: strings.folder,
             first: kept.folder,
             most: 32,
             action: t.save,
@@ -110,7 +110,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
         icon: 'bin',
         name: t.delete,
         bad: true,
-        act: () => askDelete(say.deletePost, say.deletePostSays, !mine && !item.page_of, remove),
+        act: () => askDelete(strings.deletePost, strings.deletePostSays, !mine && !item.page_of, remove),
       },
     ],
     undefined,
@@ -119,16 +119,16 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
 }
 
 export function commentMenu(
-  at: At,
-  { item, thread, rights = [], deletes, refusal: refused }: Talk,
+  at: MenuAnchor,
+  { item, thread, rights = [], deletes, refusal: refused }: ThreadContext,
   c: CommentItem,
   edit: () => void,
   renew: () => Promise<void>,
 ) {
   const mine = c.by === me.value;
   const remove = (reason?: string) =>
-    post('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
-  openMenu(at, say.commentMenu, [
+    enqueue('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
+  openMenu(at, strings.commentMenu, [
     mine &&
       !refused &&
       !c.forwarded &&
@@ -144,8 +144,8 @@ export function commentMenu(
       bad: true,
       act: () =>
         askDelete(
-          say.deleteComment,
-          say.deleteCommentSays,
+          strings.deleteComment,
+          strings.deleteCommentSays,
           !mine && !item.page_of && rights.includes('DELETE_MESSAGES'),
           remove,
         ),
@@ -156,20 +156,20 @@ export function commentMenu(
 /** askDelete asks a moderator why, and others only whether they are sure. */
 function askDelete(title: string, says: string, moderates: boolean, remove: (reason?: string) => Promise<unknown>) {
   if (moderates)
-    askFor({
+    promptText({
       title,
-      says: `${says} ${say.authorReadsReason}`,
-      field: say.reason,
+      says: `${says} ${strings.authorReadsReason}`,
+      field: strings.reason,
       most: 500,
       action: t.delete,
       done: remove,
     });
-  else confirm(title, says, t.delete, () => void remove().catch(quietly));
+  else confirm(title, says, t.delete, () => void remove().catch(withoutToast));
 }
 
-function copying({ content }: PostItem | CommentItem): Item | false {
+function copying({ content }: PostItem | CommentItem): MenuItem | false {
   const { text } = textOf(content);
-  return Boolean(text) && { icon: 'copy', name: say.copyText, act: () => void navigator.clipboard.writeText(text!) };
+  return Boolean(text) && { icon: 'copy', name: strings.copyText, act: () => void navigator.clipboard.writeText(text!) };
 }
 
 /** against has what can be done about somebody else's post or comment, and about them. A page has no moderators, so its reports go to the operator. */
@@ -178,33 +178,33 @@ function against(
   { by }: { by?: string },
   rights: Rights,
   what: Pick<SendReportRequest, 'place_id' | 'seq'>,
-): (Item | false)[] {
+): (MenuItem | false)[] {
   if (by === me.value) return [];
   return [
     { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }, Boolean(page_of)) },
     Boolean(page_of) &&
-      !what.place_id && { icon: 'flag', name: say.reportPage, act: () => report({ conversation_id }, true) },
+      !what.place_id && { icon: 'flag', name: strings.reportPage, act: () => report({ conversation_id }, true) },
     Boolean(by) && {
       icon: 'block',
-      name: say.blockThem(authorOf({ by })),
-      act: () => void import('../people/actions.tsx').then((m) => m.askBlock(by!)),
+      name: strings.blockThem(authorOf({ by })),
+      act: () => void import('../people/actions.tsx').then((m) => m.confirmBlock(by!)),
     },
     ...(page_of ? [] : sanctions(conversation_id, by, rights)),
   ];
 }
 
 /** sanctions are what a moderator can do about a member. `alone`: nothing that they have written is at issue. */
-export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): Item[] {
+export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): MenuItem[] {
   if (!user) return [];
-  const all: (Item | false)[] = [
+  const all: (MenuItem | false)[] = [
     rights.includes('RESTRICT') && {
       icon: 'quiet',
-      name: alone ? say.restrictMember : say.restrict,
+      name: alone ? strings.restrictMember : strings.restrict,
       act: () => void import('../groups/moderation.tsx').then((m) => void m.askRestrict(conversation, user)),
     },
     rights.includes('BAN') && {
       icon: 'out',
-      name: alone ? say.banMember : say.ban,
+      name: alone ? strings.banMember : strings.ban,
       bad: true,
       act: () => void import('../groups/moderation.tsx').then((m) => void m.askBan(conversation, user)),
     },
@@ -215,31 +215,31 @@ export function sanctions(conversation: number, user: string | undefined, rights
 /** copyLink prefers the page that something has on the open web: it needs no account, and other apps can show a preview of it. */
 export const copyLink = (to: string, onWeb?: boolean) =>
   void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => {
-    refusal.value = say.linkCopied;
+    lastError.value = strings.linkCopied;
   });
 
 /** shareMenu hands on a link, never a copy: the server decides for each reader. */
-export function shareMenu(at: At, back: HTMLElement, { conversation_id = 0, seq = 0, readers, on_web }: PostItem) {
+export function shareMenu(at: MenuAnchor, back: HTMLElement, { conversation_id = 0, seq = 0, readers, on_web }: PostItem) {
   const send = (ids: readonly number[]) => {
     for (const id of ids)
-      void post('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
-    refusal.value = say.shared(ids.length);
+      void enqueue('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });
+    lastError.value = strings.shared(ids.length);
   };
   openMenu(
     at,
-    say.share,
+    strings.share,
     [
       {
         icon: 'forward',
-        name: say.sendToChat,
+        name: strings.sendToChat,
         act: () =>
-          void import('../messages/forward-sheet.tsx').then(({ ToChats }) =>
-            openSheet(() => <ToChats title={say.sendToChat} action={t.send} done={send} />),
+          void import('../messages/forward-sheet.tsx').then(({ ChatPicker }) =>
+            openSheet(() => <ChatPicker title={strings.sendToChat} action={t.send} done={send} />),
           ),
       },
-      { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
+      { icon: 'hook', name: strings.copyLink, act: () => copyLink(toTribe(conversation_id, seq), on_web) },
     ],
-    readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{say.onlyItsReaders}</p>,
+    readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{strings.onlyItsReaders}</p>,
     back,
   );
 }
@@ -255,26 +255,26 @@ function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; 
   const submit = (e: Event) => {
     e.preventDefault();
     closeSheet();
-    post('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => {
-      refusal.value = say.reported;
-    }, quietly);
+    enqueue('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => {
+      lastError.value = strings.reported;
+    }, withoutToast);
   };
   return (
-    <Sheet title={above ? t.report : say.reportTitle}>
+    <Sheet title={above ? t.report : strings.reportTitle}>
       <form class="form fixed reporting" onSubmit={submit}>
         <p class="small soft prosaic">
           {above
-            ? say.reportAboveSays
-            : `${what.user_id ? say.reportMemberSays(authorOf({ by: what.user_id })) : say.reportSays} ${say.alsoOperator}`}
+            ? strings.reportAboveSays
+            : `${what.user_id ? strings.reportMemberSays(authorOf({ by: what.user_id })) : strings.reportSays} ${strings.alsoOperator}`}
         </p>
         <ul class="rows scroll">
-          {(Object.keys(say.reasons) as Reason[])
+          {(Object.keys(strings.reasons) as Reason[])
             .filter((r) => !above || r !== 'RULES')
             .map((r) => (
               <Radio
                 key={r}
                 group="reason"
-                name={say.reasons[r]}
+                name={strings.reasons[r]}
                 on={reason.value === r}
                 choose={() => {
                   reason.value = r;
@@ -287,8 +287,8 @@ function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; 
             rows={2}
             maxLength={1024}
             dir="auto"
-            placeholder={say.reportMore}
-            aria-label={say.reportMore}
+            placeholder={strings.reportMore}
+            aria-label={strings.reportMore}
             value={text.value}
             onInput={(e) => {
               text.value = e.currentTarget.value;
@@ -305,7 +305,7 @@ function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; 
   );
 }
 
-interface Asking {
+interface PromptOptions {
   title: string;
   says?: string;
   field: string;
@@ -316,8 +316,8 @@ interface Asking {
   done: (text: string) => Promise<unknown>;
 }
 
-/** askFor asks for a few words. They stay in the sheet until the server has taken them. */
-export const askFor = ({ title, says, field, first = '', most, action, optional, done }: Asking) =>
+/** promptText asks for a few words. They stay in the sheet until the server has taken them. */
+export const promptText = ({ title, says, field, first = '', most, action, optional, done }: PromptOptions) =>
   openSheet(() => {
     const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];
     const submit = (e: Event) => {
@@ -325,7 +325,7 @@ export const askFor = ({ title, says, field, first = '', most, action, optional,
       if (busy.value) return;
       busy.value = true;
       done(text.value.trim()).then(closeSheet, (no: Error) => {
-        [busy.value, wrong.value, refusal.value] = [false, no.message, ''];
+        [busy.value, wrong.value, lastError.value] = [false, no.message, ''];
       });
     };
     const input = {

@@ -1,27 +1,27 @@
 // What concerns the person in their tribes. This is part of the first load, for the mark in the rail.
 
 import type { PostNotice } from '../api/types.gen.ts';
-import { mine } from '../store/resource.ts';
+import { userResource } from '../store/resource.ts';
 import { dialog } from '../store/state.ts';
 
-interface Somewhere {
+interface PostRef {
   conversation_id?: number;
   seq?: number;
 }
-export const same = (a: Somewhere, b: Somewhere) => a.conversation_id === b.conversation_id && a.seq === b.seq;
+export const samePost = (a: PostRef, b: PostRef) => a.conversation_id === b.conversation_id && a.seq === b.seq;
 
 /** unhidden leaves out what is in a tribe or on a page that the person has hidden. */
-export const unhidden = <T extends Somewhere>(all: readonly T[]) =>
+export const unhidden = <T extends PostRef>(all: readonly T[]) =>
   all.filter((one) => !dialog(one.conversation_id!)?.settings?.hidden);
 
-export const activity = mine<readonly PostNotice[]>({
+export const activity = userResource<readonly PostNotice[]>({
   key: 'activity',
   first: [],
   events: ['ActivityChanged'],
   ask: async (from) => (await from('Notices.List', {})).notices ?? [],
   after: (there, { method, request }) =>
     method === 'Notices.MarkSeen'
-      ? there.map((n) => (!request.conversation_id || same(n, request) ? { ...n, unread: false } : n))
+      ? there.map((n) => (!request.conversation_id || samePost(n, request) ? { ...n, unread: false } : n))
       : there,
 });
 

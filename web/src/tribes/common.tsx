@@ -4,7 +4,7 @@ import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { Image, PostItem, RightKind } from '../api/types.gen.ts';
 import { useFile } from '../files/fetch.ts';
-import { Face, hue, PersonFace } from '../ui/avatar.tsx';
+import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { route, toChat, toTribe } from '../route.ts';
@@ -34,42 +34,42 @@ export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string)
   return tag ? toTribe('of', page_of, tag) : dialog(conversation_id) ? toChat(conversation_id) : toTribe('of', page_of);
 }
 
-/** sentence is what the server has said, as a sentence of its own. */
-export const sentence = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());
+/** errorMessage is what the server has said, as a sentence of its own. */
+export const errorMessage = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());
 
-/** reachable lets Tab stop at all that is in a post. In a chat the same links and buttons are reached by arrows. */
-export const reachable = {
+/** makeTabbable lets Tab stop at all that is in a post. In a chat the same links and buttons are reached by arrows. */
+export const makeTabbable = {
   onFocusIn({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }) {
     for (const el of currentTarget.querySelectorAll<HTMLElement>(':is(a, button)[tabindex="-1"]:not([aria-hidden])'))
       el.tabIndex = 0;
   },
 };
 
-interface Covered {
+interface CoverInfo {
   conversation_id?: number;
   name?: string;
   cover?: Image;
 }
 
-const useCover = ({ conversation_id, cover }: Covered, size: 'small' | 'medium') =>
+const useCover = ({ conversation_id, cover }: CoverInfo, size: 'small' | 'medium') =>
   useFile(cover && { ref: cover.media?.ref, conversation_id }, size).url;
 
-export function TribeFace({ tribe, size }: { tribe: Covered; size?: number }) {
+export function TribeAvatar({ tribe, size }: { tribe: CoverInfo; size?: number }) {
   const url = useCover(tribe, 'small');
   return (
-    <Face id={tribe.conversation_id!} name={tribe.name ?? ''} size={size} shape="tribe">
+    <Avatar id={tribe.conversation_id!} name={tribe.name ?? ''} size={size} shape="tribe">
       {url && <img class="own" src={url} alt="" />}
-    </Face>
+    </Avatar>
   );
 }
 
-/** Cover shows `instead` if there is one: a picture that is still on this device. */
+/** Cover shows `instead` if there is one: an image that is still on this device. */
 export function Cover({
   tribe,
   instead,
   children,
 }: {
-  tribe: Covered;
+  tribe: CoverInfo;
   instead?: string;
   children?: ComponentChildren;
 }) {
@@ -82,8 +82,8 @@ export function Cover({
   );
 }
 
-/** Whose is the face of an author. The keyboard has their name for the same. */
-export const Whose = ({ id = '', size }: { id?: string; size: number }) => (
+/** AuthorAvatar is the face of an author. The keyboard has their name for the same. */
+export const AuthorAvatar = ({ id = '', size }: { id?: string; size: number }) => (
   <button
     class="whose"
     tabIndex={-1}
@@ -92,11 +92,11 @@ export const Whose = ({ id = '', size }: { id?: string; size: number }) => (
       if (id) void openPerson(id);
     }}
   >
-    <PersonFace id={id} size={size} />
+    <PersonAvatar id={id} size={size} />
   </button>
 );
 
-export const Nothing = ({
+export const EmptyState = ({
   icon,
   title,
   says,
@@ -115,8 +115,8 @@ export const Nothing = ({
   </div>
 );
 
-/** Edge ends a list, and asks for more when it comes near the screen. */
-export function Edge({
+/** LoadMore ends a list, and asks for more when it comes near the screen. */
+export function LoadMore({
   page,
   more,
   end: given,

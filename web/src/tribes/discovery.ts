@@ -3,4 +3,4 @@
 import { computed } from '@preact/signals';
 import { purposes } from '../translate/state.ts';
 
-export const discovers = computed(() => !purposes.value.length || purposes.value.includes('listed_page'));
+export const discoveryEnabled = computed(() => !purposes.value.length || purposes.value.includes('listed_page'));

@@ -4,46 +4,46 @@ import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '../api/types.gen.ts';
 import { itemsOf, takesCaption, withCaption } from '../files/content.ts';
-import { askFor } from '../files/picker.ts';
-import { examine, type Offered } from '../files/inspect.ts';
-import { length, useAddress } from '../files/common.tsx';
-import { asItem, postWith } from '../files/send.ts';
-import { say as ofFiles } from '../files/strings.ts';
+import { openFilePicker } from '../files/picker.ts';
+import { inspectFile, type PickedFile } from '../files/inspect.ts';
+import { formatPlayTime, useObjectUrl } from '../files/common.tsx';
+import { asItem, enqueueWithFiles } from '../files/send.ts';
+import { strings as ofFiles } from '../files/strings.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
-import { Choice } from '../ui/rows.tsx';
+import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { trimmed, type Written } from '../messages/entities.ts';
+import { trimmed, type RichText } from '../messages/entities.ts';
 import { matching, useMembers } from '../messages/mentions.tsx';
-import { PollFields, request, unasked, type Asked } from '../messages/new-poll.tsx';
+import { PollFields, request, emptyPoll, type PollDraft } from '../messages/new-poll.tsx';
 import { hostOf } from '../messages/spans.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
-import { number, t } from '../i18n/all.ts';
-import { useAsked } from './queries.ts';
+import { formatNumber, t } from '../i18n/all.ts';
+import { useQuery } from './queries.ts';
 import { useField } from './field.tsx';
 import { media, type Rights } from './common.tsx';
 import { readersOf, textOf } from './post.tsx';
-import { tagged } from './tags.ts';
-import { say } from './strings.ts';
+import { withHashtags } from './tags.ts';
+import { strings } from './strings.ts';
 
 /** What the server takes. */
-const [longest, mostPictures, mostChosen] = [5000, 9, 100];
+const [longest, maxImages, mostChosen] = [5000, 9, 100];
 
-interface Draft extends Written {
-  pictures: readonly Offered[];
+interface Draft extends RichText {
+  images: readonly PickedFile[];
   link?: string;
-  poll?: Asked;
+  poll?: PollDraft;
   readers: Readers;
   wrong?: string;
 }
 
-const blank: Draft = { text: '', pictures: [], readers: { kind: 'MEMBERS' } };
+const blank: Draft = { text: '', images: [], readers: { kind: 'MEMBERS' } };
 
 const drafts = new Map<number, Promise<Signal<Draft>>>();
 
-/** begun is what was written and not published. The device keeps it with its readers; its pictures last only as long as the page. */
+/** begun is what was written and not published. The device keeps it with its readers; its images last only as long as the page. */
 async function begun(conversation: number) {
   const key = `post:${conversation}`;
   const draft = signal({ ...blank, ...(await load<Draft>(key)).get(key) });
@@ -54,66 +54,66 @@ async function begun(conversation: number) {
   return draft;
 }
 
-export interface Begin {
+export interface EditorOptions {
   files?: File[];
   poll?: boolean;
 }
 
-export async function write(d: Dialog, rights: Rights, { files = [], poll }: Begin = {}) {
+export async function openPostEditor(d: Dialog, rights: Rights, { files = [], poll }: EditorOptions = {}) {
   const id = d.conversation_id!;
   if (!drafts.has(id)) drafts.set(id, begun(id));
   const draft = await drafts.get(id)!;
   const kept = files.length || !draft.value.poll?.question.trim() ? undefined : draft.value.poll; // A poll without a question was not meant.
-  draft.value = { ...draft.value, poll: poll ? (draft.value.poll ?? unasked) : kept };
-  void addPictures(draft, rights, files);
-  openSheet(() => <Write dialog={d} rights={rights} draft={draft} />);
+  draft.value = { ...draft.value, poll: poll ? (draft.value.poll ?? emptyPoll) : kept };
+  void addImages(draft, rights, files);
+  openSheet(() => <PostEditor dialog={d} rights={rights} draft={draft} />);
 }
 
-/** Films count as pictures here, for those who may send them. */
-async function addPictures(draft: Signal<Draft>, rights: Rights, files: File[]) {
-  const all = await Promise.all(files.slice(0, mostPictures + 1).map(examine));
-  const films = rights.includes('SEND_VIDEOS');
-  const fits = (f: Offered) => f.kind === 'picture' || (f.kind === 'film' && films);
-  const pictures = [...draft.value.pictures, ...all.filter(fits)];
+/** Films count as images here, for those who may send them. */
+async function addImages(draft: Signal<Draft>, rights: Rights, files: File[]) {
+  const all = await Promise.all(files.slice(0, maxImages + 1).map(inspectFile));
+  const videos = rights.includes('SEND_VIDEOS');
+  const fits = (f: PickedFile) => f.kind === 'image' || (f.kind === 'video' && videos);
+  const images = [...draft.value.images, ...all.filter(fits)];
   const wrong =
-    pictures.length > mostPictures
-      ? say.mostPictures(mostPictures)
+    images.length > maxImages
+      ? strings.maxImages(maxImages)
       : all.every(fits)
         ? undefined
-        : films
-          ? say.noMedia
-          : ofFiles.noPicture;
-  draft.value = { ...draft.value, pictures: pictures.slice(0, mostPictures), wrong };
+        : videos
+          ? strings.noMedia
+          : ofFiles.noImage;
+  draft.value = { ...draft.value, images: images.slice(0, maxImages), wrong };
 }
 
 /** addressOf lets people leave out the beginning of a link. */
 const addressOf = (typed = '') =>
   !typed.trim() || /^\w+:/.test(typed.trim()) ? typed.trim() : `https://${typed.trim()}`;
 
-export const complete = ({ kind, user_ids }: Readers) => kind !== 'CHOSEN' || Boolean(user_ids?.length);
+export const isValidAudience = ({ kind, user_ids }: Readers) => kind !== 'CHOSEN' || Boolean(user_ids?.length);
 
-function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; draft: Signal<Draft> }) {
+function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; draft: Signal<Draft> }) {
   const conversation_id = d.conversation_id!;
-  const { text, pictures, link, poll, readers, wrong } = draft.value;
+  const { text, images, link, poll, readers, wrong } = draft.value;
   const set = (what: Partial<Draft>) => {
     draft.value = { ...draft.value, wrong: undefined, ...what };
   };
   const url = addressOf(link);
   const ready =
-    complete(readers) &&
-    Boolean(poll ? request(poll) : (text.trim() || pictures.length || url) && (!url || hostOf(url)));
+    isValidAudience(readers) &&
+    Boolean(poll ? request(poll) : (text.trim() || images.length || url) && (!url || hostOf(url)));
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
-    const words = text.trim() ? tagged(trimmed(draft.value)) : undefined;
+    const words = text.trim() ? withHashtags(trimmed(draft.value)) : undefined;
     const said = { text: words, ...(url && { link: { url } }) };
-    if (poll) void post('Polls.Create', { conversation_id, readers, ...request(poll)! });
-    else if (!pictures.length) void post('Messages.Send', { conversation_id, readers, content: { post: said } });
+    if (poll) void enqueue('Polls.Create', { conversation_id, readers, ...request(poll)! });
+    else if (!images.length) void enqueue('Messages.Send', { conversation_id, readers, content: { post: said } });
     else
-      postWith('Messages.Send', (add) => ({
+      enqueueWithFiles('Messages.Send', (add) => ({
         conversation_id,
         readers,
-        content: { post: { ...said, items: pictures.map((p) => asItem(p, add)) } },
+        content: { post: { ...said, items: images.map((p) => asItem(p, add)) } },
       }));
     closeSheet();
     draft.value = poll ? { ...draft.value, poll: undefined } : blank; // What was written before the poll is not lost.
@@ -122,7 +122,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
   const taken = (e: Event, data: DataTransfer | null) => {
     if (!data?.files.length || data.types.includes('text/html')) return;
     e.preventDefault();
-    if (mayAdd) void addPictures(draft, rights, [...data.files]);
+    if (mayAdd) void addImages(draft, rights, [...data.files]);
   };
   const tool = (icon: IconName, name: string, act: () => void, on?: boolean) => (
     <button type="button" class="icon" aria-label={name} title={name} aria-pressed={on} onClick={act}>
@@ -130,7 +130,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
     </button>
   );
   return (
-    <Sheet title={poll ? t.newPoll : say.newPost}>
+    <Sheet title={poll ? t.newPoll : strings.newPost}>
       <form
         class="form fixed writing"
         onSubmit={submit}
@@ -144,13 +144,13 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
           ) : (
             <>
               <Text conversation={conversation_id} draft={draft} submit={submit} />
-              {pictures.length > 0 && (
+              {images.length > 0 && (
                 <ul class="previews">
-                  {pictures.map((p) => (
+                  {images.map((p) => (
                     <Preview
                       key={p.file}
                       of={p}
-                      remove={() => set({ pictures: pictures.filter((other) => other !== p) })}
+                      remove={() => set({ images: images.filter((other) => other !== p) })}
                     />
                   ))}
                 </ul>
@@ -186,19 +186,19 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
         />
         <footer class="ends">
           {mayAdd &&
-            tool('photo', rights.includes('SEND_VIDEOS') ? say.addMedia : say.addPictures, () =>
-              askFor(media(rights), true, (files) => void addPictures(draft, rights, files)),
+            tool('photo', rights.includes('SEND_VIDEOS') ? strings.addMedia : strings.addImages, () =>
+              openFilePicker(media(rights), true, (files) => void addImages(draft, rights, files)),
             )}
           {!poll &&
             rights.includes('SEND_LINKS') &&
-            tool('hook', say.addLink, () => set({ link: link === undefined ? '' : undefined }), link !== undefined)}
+            tool('hook', strings.addLink, () => set({ link: link === undefined ? '' : undefined }), link !== undefined)}
           {rights.includes('SEND_POLLS') &&
-            tool('poll', t.poll, () => set({ poll: poll ? undefined : unasked }), Boolean(poll))}
+            tool('poll', t.poll, () => set({ poll: poll ? undefined : emptyPoll }), Boolean(poll))}
           <span class="grow small faint num">
-            {!poll && text.length > longest - 500 && `${number(text.length)} / ${number(longest)}`}
+            {!poll && text.length > longest - 500 && `${formatNumber(text.length)} / ${formatNumber(longest)}`}
           </span>
           <button class="button main" disabled={!ready}>
-            {say.publish}
+            {strings.publish}
           </button>
         </footer>
       </form>
@@ -206,7 +206,7 @@ function Write({ dialog: d, rights, draft }: { dialog: Dialog; rights: Rights; d
   );
 }
 
-function Text<D extends Written>({
+function Text<D extends RichText>({
   conversation,
   draft,
   submit,
@@ -225,8 +225,8 @@ function Text<D extends Written>({
         class="draft"
         autofocus
         maxLength={longest}
-        placeholder={say.whatIsNew}
-        aria-label={say.postText}
+        placeholder={strings.whatIsNew}
+        aria-label={strings.postText}
         {...field.props}
         onKeyDown={keys}
       />
@@ -235,11 +235,11 @@ function Text<D extends Written>({
   );
 }
 
-function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: Offered; remove: () => void }) {
+function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: PickedFile; remove: () => void }) {
   return (
     <li class="tile">
-      <img src={useAddress(kind === 'film' ? poster : file)} alt={file.name} />
-      {kind === 'film' && <span class="pill num">{length(duration_ms)}</span>}
+      <img src={useObjectUrl(kind === 'video' ? poster : file)} alt={file.name} />
+      {kind === 'video' && <span class="pill num">{formatPlayTime(duration_ms)}</span>}
       <button type="button" class="icon" aria-label={ofFiles.remove(file.name)} onClick={remove}>
         <Icon name="x" small />
       </button>
@@ -259,27 +259,27 @@ export function Audience({
   readers: Readers;
   set: (next: Readers) => void;
 }) {
-  const [{ value: offered }] = useAsked(
+  const [{ value: offered }] = useQuery(
     async () => (await call('Posts.Audience', { conversation_id })).audiences ?? [],
     () => false,
   );
   const kind = readers.kind ?? 'MEMBERS';
   const all: AudienceItem[] = offered ?? [{ kind: 'ONLY_ME' }];
   const now = all.find((a) => a.kind === kind);
-  const among = (now ? all : [{ kind }, ...all]).map((a) => [a.kind!, say.readers[readersOf(a.kind, page)]] as const);
+  const among = (now ? all : [{ kind }, ...all]).map((a) => [a.kind!, strings.readers[readersOf(a.kind, page)]] as const);
   const named = readersOf(kind, page);
   const counted = now && offered && (named === 'MEMBERS' || named === 'FOLLOWERS' || named === 'FRIENDS');
   return (
     <div class="readers">
       <ul class="rows">
-        <Choice<ReadersKind> name={say.whoSees} now={kind} among={among} set={(to) => set({ kind: to })} />
+        <Select<ReadersKind> name={strings.whoSees} now={kind} among={among} set={(to) => set({ kind: to })} />
       </ul>
       <p class="small soft" aria-live="polite">
-        {(page ? say.readersOfPage : say.readersSay)[named]} {now?.on_web && say.alsoOnTheWeb}
-        {counted && (now.at_most ? say.atMost(now.at_most) : say.nobodyNow)}
+        {(page ? strings.readersOfPage : strings.readersSay)[named]} {now?.on_web && strings.alsoOnTheWeb}
+        {counted && (now.at_most ? strings.atMost(now.at_most) : strings.nobodyNow)}
       </p>
       {kind === 'CHOSEN' && (
-        <Chosen
+        <ReaderPicker
           conversation={conversation_id}
           ids={readers.user_ids ?? []}
           set={(user_ids) => set({ kind, user_ids })}
@@ -289,8 +289,8 @@ export function Audience({
   );
 }
 
-/** Chosen offers members as an @ does, because only they can be chosen. */
-function Chosen({ conversation, ids, set }: { conversation: number; ids: string[]; set: (ids: string[]) => void }) {
+/** ReaderPicker offers members as an @ does, because only they can be chosen. */
+function ReaderPicker({ conversation, ids, set }: { conversation: number; ids: string[]; set: (ids: string[]) => void }) {
   const sought = useSignal('');
   const members = useMembers(conversation, sought.value.trim());
   const found =
@@ -356,23 +356,23 @@ function Chosen({ conversation, ids, set }: { conversation: number; ids: string[
 export function edit(item: PostItem, renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content: old = {} } = item;
   const { text = '', entities } = textOf(old);
-  const draft = signal<Written>({ text, marks: entities });
+  const draft = signal<RichText>({ text, marks: entities });
   const Edit = () => {
     const ready = Boolean(draft.value.text.trim() || itemsOf(old).length || old.post?.link || takesCaption(old));
     const submit = (e: Event) => {
       e.preventDefault();
       if (!ready) return;
       closeSheet();
-      const words = tagged(trimmed(draft.value));
+      const words = withHashtags(trimmed(draft.value));
       const content: Content = old.post
         ? { post: { ...old.post, text: words.text ? words : undefined } }
         : old.text
           ? { text: words }
           : withCaption(old, words.text!);
-      post('Messages.Edit', { conversation_id, seq, content }).then(renew, () => openSheet(Edit));
+      enqueue('Messages.Edit', { conversation_id, seq, content }).then(renew, () => openSheet(Edit));
     };
     return (
-      <Sheet title={say.editPost}>
+      <Sheet title={strings.editPost}>
         <form class="form fixed writing" onSubmit={submit}>
           <div class="scroll">
             <Text conversation={conversation_id} draft={draft} submit={submit} />
@@ -398,10 +398,10 @@ export const changeReaders = (
     const submit = (e: Event) => {
       e.preventDefault();
       closeSheet();
-      post('Posts.Change', { conversation_id, seq, readers: readers.value }).then(renew, () => {}); // The page shows the server's sentence.
+      enqueue('Posts.Change', { conversation_id, seq, readers: readers.value }).then(renew, () => {}); // The page shows the server's sentence.
     };
     return (
-      <Sheet title={say.changeReaders}>
+      <Sheet title={strings.changeReaders}>
         <form class="form scroll" onSubmit={submit}>
           <Audience
             conversation={conversation_id}
@@ -412,10 +412,10 @@ export const changeReaders = (
             }}
           />
           <p class="small soft">
-            {say.changeReadersSays} {comments ? say.onlyFewer : ''}
+            {strings.changeReadersSays} {comments ? strings.onlyFewer : ''}
           </p>
           <footer class="ends">
-            <button class="button main" disabled={!complete(readers.value)}>
+            <button class="button main" disabled={!isValidAudience(readers.value)}>
               {t.save}
             </button>
           </footer>

@@ -6,9 +6,9 @@ import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { wholeGist } from '../messages/preview.ts';
+import { fullPreviewText } from '../messages/preview.ts';
 import type { Message } from '../store/log.ts';
-import { spelled } from './extract-text.ts';
+import { extractText } from './extract-text.ts';
 
 export function Evidence({
   content,
@@ -22,14 +22,14 @@ export function Evidence({
   at: number;
 }) {
   const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message; // Without a seq, files come from the case.
-  const { texts, addresses } = spelled(content);
+  const { texts, addresses } = extractText(content);
   const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] =>
     part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
   );
   const slides = [...itemsOf(content), ...small].map((item, index) => ({ message, index, item }));
   const view = (index: number) =>
     void import('../files/viewer.tsx').then((m) =>
-      m.viewAmong(conversation, slides[index]!, { all: async () => slides, below: () => null }),
+      m.viewSlides(conversation, slides[index]!, { all: async () => slides, below: () => null }),
     );
   const Filed = content.voice ? Voice : content.file && Document;
   return (
@@ -68,7 +68,7 @@ export function Evidence({
         <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />
       )}
       {!Filed && !content.shared_post && !slides.length && !texts.length && !addresses.length && (
-        <p class="soft">{wholeGist({ content })}</p>
+        <p class="soft">{fullPreviewText({ content })}</p>
       )}
     </blockquote>
   );

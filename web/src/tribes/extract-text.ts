@@ -5,7 +5,7 @@ import { captionOf, itemsOf } from '../files/content.ts';
 
 const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];
 
-export function spelled(c: Content) {
+export function extractText(c: Content) {
   const [text, link] = [c.text ?? c.post?.text, c.link ?? c.post?.link];
   const hidden = text?.entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
   const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;

@@ -2,11 +2,11 @@
 
 import type { Signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { typed, type Written } from '../messages/entities.ts';
+import { applyInput, type RichText } from '../messages/entities.ts';
 import { useMentions } from '../messages/mentions.tsx';
 import { dialog } from '../store/state.ts';
 
-export function useField<D extends Written>(conversation: number, draft: Signal<D>) {
+export function useField<D extends RichText>(conversation: number, draft: Signal<D>) {
   const ref = useRef<HTMLTextAreaElement>(null);
   const caret = useRef<number>(undefined);
   useLayoutEffect(() => {
@@ -23,7 +23,7 @@ export function useField<D extends Written>(conversation: number, draft: Signal<
   );
   type On = { currentTarget: HTMLTextAreaElement };
   const onInput = ({ currentTarget: field }: On) => {
-    draft.value = { ...draft.value, ...typed(draft.value, field.value, field.selectionStart) };
+    draft.value = { ...draft.value, ...applyInput(draft.value, field.value, field.selectionStart) };
     mentions.moved(field);
   };
   return {

@@ -1,27 +1,27 @@
 // Founding a tribe, and changing what it says about itself: the same form.
 
 import { useSignal } from '@preact/signals';
-import { open, type Refused } from '../api/socket.ts';
+import { connected, type ApiError } from '../api/socket.ts';
 import type { GetTribeResponse, JoinRule } from '../api/types.gen.ts';
-import { askFor } from '../files/picker.ts';
-import { examine } from '../files/inspect.ts';
-import { useAddress } from '../files/common.tsx';
-import { postWith } from '../files/send.ts';
-import { say as ofFiles } from '../files/strings.ts';
+import { openFilePicker } from '../files/picker.ts';
+import { inspectFile } from '../files/inspect.ts';
+import { useObjectUrl } from '../files/common.tsx';
+import { enqueueWithFiles } from '../files/send.ts';
+import { strings as ofFiles } from '../files/strings.ts';
 import type { Point } from '../ui/geo.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Choice, Radio, Switch } from '../ui/rows.tsx';
+import { Select, Radio, Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { tagsIn } from '../nearby/tags.ts';
-import { go, toTribe } from '../route.ts';
-import { post, refusal } from '../store/outbox.ts';
+import { parseTags } from '../nearby/tags.ts';
+import { navigate, toTribe } from '../route.ts';
+import { enqueue, lastError } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
-import { Cover, sentence } from './common.tsx';
-import { say } from './strings.ts';
+import { Cover, errorMessage } from './common.tsx';
+import { strings } from './strings.ts';
 
-export const found = () => openSheet(() => <Form />);
-export const change = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
+export const createTribe = () => openSheet(() => <Form />);
+export const editTribe = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
 
 /** What the server takes. */
 const longest = { name: 100, description: 1000, announcement: 512, tags: 320, question: 300, rules: 4000 };
@@ -72,13 +72,13 @@ async function save(
     question: now.question.trim(),
     rules: now.rules.trim(),
   };
-  const [tags, before] = [[...new Set(tagsIn(now.tags))], fieldsOf(old)];
+  const [tags, before] = [[...new Set(parseTags(now.tags))], fieldsOf(old)];
   const { tags: retagged, ...changed }: Partial<Fields> = Object.fromEntries(
     Object.entries(all).filter(([key, value]) => value !== before[key as keyof Fields]),
   );
-  const conversation_id = old?.conversation_id ?? (await post('Tribes.Create', { ...all, tags })).conversation_id!;
+  const conversation_id = old?.conversation_id ?? (await enqueue('Tribes.Create', { ...all, tags })).conversation_id!;
   if (old)
-    await post('Tribes.Change', {
+    await enqueue('Tribes.Change', {
       conversation_id,
       ...changed,
       ...(changed.visibility && { join_rule: now.join_rule }),
@@ -86,8 +86,8 @@ async function save(
       ...(cover === null && { cover: '' }),
     });
   if (announcement !== before.announcement)
-    await post('Groups.Change', { conversation_id, announcement: announcement.trim() });
-  if (cover) postWith('Tribes.Change', (add) => ({ conversation_id, cover: add(cover, cover.name).ref }));
+    await enqueue('Groups.Change', { conversation_id, announcement: announcement.trim() });
+  if (cover) enqueueWithFiles('Tribes.Change', (add) => ({ conversation_id, cover: add(cover, cover.name).ref }));
   return conversation_id;
 }
 
@@ -106,23 +106,23 @@ function Form({ old }: { old?: GetTribeResponse }) {
     try {
       const conversation = await save(old, now, cover.value);
       closeSheet();
-      if (!old) go(toTribe(conversation));
+      if (!old) navigate(toTribe(conversation));
     } catch (no) {
-      [busy.value, wrong.value, refusal.value] = [false, sentence((no as Refused).message), ''];
+      [busy.value, wrong.value, lastError.value] = [false, errorMessage((no as ApiError).message), ''];
     }
   };
   const choose = () =>
-    askFor('image/*', false, async ([file]) => {
-      if ((await examine(file!)).kind === 'picture') cover.value = file;
-      else wrong.value = ofFiles.noPicture;
+    openFilePicker('image/*', false, async ([file]) => {
+      if ((await inspectFile(file!)).kind === 'image') cover.value = file;
+      else wrong.value = ofFiles.noImage;
     });
   const locate = async (on: boolean, point?: Required<Point>) => {
     locating.value = on;
     if (!on) return set({ home: '' });
-    const home = await import('./home-area.ts').then((m) => m.here(point)).catch(() => '');
+    const home = await import('./home-area.ts').then((m) => m.homeArea(point)).catch(() => '');
     if (!locating.value) return; // They have turned it off meanwhile.
     set({ home });
-    [locating.value, wrong.value] = [false, home ? '' : say.noFix];
+    [locating.value, wrong.value] = [false, home ? '' : strings.noFix];
   };
   const field = (key: keyof typeof longest, name: string, rows?: number) => {
     const input = {
@@ -149,22 +149,22 @@ function Form({ old }: { old?: GetTribeResponse }) {
   };
   const covered = cover.value ?? (cover.value === undefined && old?.cover);
   return (
-    <Sheet title={old ? say.editTribe : say.found}>
+    <Sheet title={old ? strings.editTribe : strings.found}>
       <form class="form scroll founding" onSubmit={(e) => void submit(e)}>
         <Cover
           tribe={{ ...old, ...(cover.value === null && { cover: undefined }) }}
-          instead={useAddress(cover.value ?? undefined)}
+          instead={useObjectUrl(cover.value ?? undefined)}
         >
           <span class="acts">
             <button type="button" class="button little" onClick={choose}>
               <Icon name="photo" small />
-              {covered ? say.changeCover : say.addCover}
+              {covered ? strings.changeCover : strings.addCover}
             </button>
             {covered && (
               <button
                 type="button"
                 class="button little"
-                aria-label={say.removeCover}
+                aria-label={strings.removeCover}
                 onClick={() => {
                   cover.value = old?.cover ? null : undefined;
                 }}
@@ -176,33 +176,33 @@ function Form({ old }: { old?: GetTribeResponse }) {
         </Cover>
         {field('name', t.name)}
         {field('description', t.announcement, 2)}
-        {old && field('announcement', say.announcementField, 2)}
-        {field('tags', say.tags)}
-        {field('rules', say.rulesField, 2)}
+        {old && field('announcement', strings.announcementField, 2)}
+        {field('tags', strings.tags)}
+        {field('rules', strings.rulesField, 2)}
         {(!old || old.rights?.includes('CHANGE_SETTINGS')) && (
           <>
-            <h3>{say.whoFinds}</h3>
+            <h3>{strings.whoFinds}</h3>
             <ul class="rows">
               {visibilities.map((v) => (
                 <Radio
                   key={v}
                   group="visibility"
-                  name={say.visibilities[v]}
-                  hint={say.visibilitySays[v]}
+                  name={strings.visibilities[v]}
+                  hint={strings.visibilitySays[v]}
                   on={now.visibility === v}
                   choose={() => set({ visibility: v, join_rule: joinRules[v][0] })}
                 />
               ))}
-              <Choice<JoinRule>
-                name={say.howToJoin}
+              <Select<JoinRule>
+                name={strings.howToJoin}
                 now={now.join_rule}
-                among={joinRules[now.visibility].map((r) => [r, sentence(say.joinedBy[r])])}
+                among={joinRules[now.visibility].map((r) => [r, errorMessage(strings.joinedBy[r])])}
                 set={now.visibility === 'HIDDEN' ? undefined : (join_rule) => set({ join_rule })}
               />
-              {now.join_rule === 'BY_REQUEST' && <li>{field('question', say.questionField)}</li>}
+              {now.join_rule === 'BY_REQUEST' && <li>{field('question', strings.questionField)}</li>}
               <Switch
-                name={say.home}
-                hint={say.homeSays}
+                name={strings.home}
+                hint={strings.homeSays}
                 on={Boolean(now.home) || locating.value}
                 set={(on) => void locate(on)}
               />
@@ -210,7 +210,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
                 <li>
                   <Lazy
                     load={() => import('../towns/picker.tsx')}
-                    what="Where"
+                    what="PlacePicker"
                     props={{ choose: (town) => void locate(true, town) }}
                     quiet
                   />
@@ -225,7 +225,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
           </p>
           <button
             class="button main"
-            disabled={!open.value || locating.value || now.name.trim().length < 2}
+            disabled={!connected.value || locating.value || now.name.trim().length < 2}
             aria-disabled={busy.value}
           >
             {old ? t.save : t.create}

@@ -1,12 +1,12 @@
-// The pictures of a post. Their room is there before this is loaded.
+// The images of a post. Their room is there before this is loaded.
 
 import { itemsOf } from '../files/content.ts';
-import type { Carrier } from '../files/frame.tsx';
-import { howFar, Ring } from '../files/common.tsx';
+import type { AttachmentProps } from '../files/frame.tsx';
+import { uploadProgress, ProgressRing } from '../files/common.tsx';
 import { Tile } from '../files/tile.tsx';
 import { uploading } from '../store/outbox.ts';
 
-export function Gallery({ content, ...carrier }: Carrier) {
+export function Gallery({ content, ...carrier }: AttachmentProps) {
   const { sending } = carrier;
   return (
     <>
@@ -15,8 +15,8 @@ export function Gallery({ content, ...carrier }: Carrier) {
       ))}
       {sending && uploading(sending) && !sending.refused && (
         <div class="going">
-          <span class="pill num">{howFar(sending).says}</span>
-          <Ring sending={sending} />
+          <span class="pill num">{uploadProgress(sending).says}</span>
+          <ProgressRing sending={sending} />
         </div>
       )}
     </>

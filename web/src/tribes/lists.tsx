@@ -3,37 +3,37 @@
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { call, type Refused } from '../api/socket.ts';
+import { call, type ApiError } from '../api/socket.ts';
 import type { PostItem, PostNotice } from '../api/types.gen.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows, Switch } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { gist } from '../messages/preview.ts';
+import { previewText } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { toComment, toTribe } from '../route.ts';
-import { outbox, post, refusal, type Sending } from '../store/outbox.ts';
+import { outbox, enqueue, lastError, type OutboxItem } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';
-import { brief, t } from '../i18n/all.ts';
+import { formatShortTime, t } from '../i18n/all.ts';
 import { activity, unhidden, unreadNotices } from './activity.ts';
-import { useAsked } from './queries.ts';
+import { useQuery } from './queries.ts';
 import { favourites, keyOf } from './state.ts';
-import { Nothing, toPost, TribeFace } from './common.tsx';
-import { authorOf, Kept, Stranded, usePost } from './post.tsx';
+import { EmptyState, toPost, TribeAvatar } from './common.tsx';
+import { authorOf, PostLoader, FailedItems, usePost } from './post.tsx';
 import type { List } from './tribes.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 export function OwnList({ list }: { list: List }) {
-  const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: Seen }[list];
+  const Shown = { activity: Activity, events: Events, favourites: Favourites, seen: ViewHistory }[list];
   return (
-    <section class="talk opened" aria-label={say.lists[list]}>
+    <section class="talk opened" aria-label={strings.lists[list]}>
       <header class="bar">
         <a class="icon up" href={toTribe('all')} aria-label={t.back}>
           <Icon name="back" />
         </a>
         <h1 class="who">
-          <span class="cut">{say.lists[list]}</span>
+          <span class="cut">{strings.lists[list]}</span>
         </h1>
       </header>
       <div class="scroll">
@@ -70,24 +70,24 @@ function useSome<T>(all: readonly T[]) {
 }
 
 function Activity() {
-  const [{ value: removed }] = useAsked(
+  const [{ value: removed }] = useQuery(
     async () => unhidden((await call('Reports.Notices', {})).notices ?? []),
     (event) => event.type === 'ContentRemoved',
   );
   const [some, more] = useSome(unhidden(activity.value));
   const stranded = outbox.value.filter(
     (s) => s.refused && !dialog(s.request.conversation_id!),
-  ) as Sending<'Messages.Send'>[];
+  ) as OutboxItem<'Messages.Send'>[];
   if (!some.length && !removed?.length && !stranded.length)
-    return <Nothing icon="bell" title={say.noActivity} says={say.noActivitySays} />;
+    return <EmptyState icon="bell" title={strings.noActivity} says={strings.noActivitySays} />;
   return (
     <>
-      <Stranded all={stranded} />
+      <FailedItems all={stranded} />
       {unreadNotices() > 0 && (
         <p class="acts at-end">
           <button class="button little" onClick={() => void activity.does('Notices.MarkSeen', {}).catch(() => {})}>
             <Icon name="read" small />
-            {say.markAllRead}
+            {strings.markAllRead}
           </button>
         </p>
       )}
@@ -101,17 +101,17 @@ function Activity() {
       {more}
       {Boolean(removed?.length) && (
         <>
-          <h2>{say.removedTitle}</h2>
+          <h2>{strings.removedTitle}</h2>
           <ul class="card rows lines">
             {removed!.map((n, i) => (
               <li key={i}>
                 <span class="grow">
                   <b class="cut" dir="auto">
-                    {[say.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}
+                    {[strings.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}
                   </b>
                   <span class="small soft prosaic">{n.reason}</span>
                 </span>
-                <time class="small faint">{brief(n.at!)}</time>
+                <time class="small faint">{formatShortTime(n.at!)}</time>
               </li>
             ))}
           </ul>
@@ -122,7 +122,7 @@ function Activity() {
 }
 
 function Notice({ notice }: { notice: PostNotice }) {
-  const title = say.why[notice.why ?? 'COMMENTED'];
+  const title = strings.why[notice.why ?? 'COMMENTED'];
   const dot = notice.unread && (
     <span class="badge dot">
       <span class="sr">{t.unreadWord}</span>
@@ -130,15 +130,15 @@ function Notice({ notice }: { notice: PostNotice }) {
   );
   if (!notice.seq)
     return (
-      <OfTribe notice={notice} title={title}>
+      <TribeNotice notice={notice} title={title}>
         {dot}
-      </OfTribe>
+      </TribeNotice>
     );
   if (!notice.date)
     return (
-      <Line of={notice} comment={notice.comment} at={notice.at!} title={title}>
+      <PostRow of={notice} comment={notice.comment} at={notice.at!} title={title}>
         {dot}
-      </Line>
+      </PostRow>
     );
   return (
     <li>
@@ -148,8 +148,8 @@ function Notice({ notice }: { notice: PostNotice }) {
   );
 }
 
-/** OfTribe leads to the part of a tribe in which something waits. */
-function OfTribe({
+/** TribeNotice leads to the part of a tribe in which something waits. */
+function TribeNotice({
   notice: { conversation_id = 0, why, at, unread },
   title,
   children,
@@ -176,18 +176,18 @@ function OfTribe({
         <span class="grow">
           <b class="cut">{title}</b>
           <span class="small soft cut" dir="auto">
-            {dialog(conversation_id)?.info?.name ?? say.formerTribe}
+            {dialog(conversation_id)?.info?.name ?? strings.formerTribe}
           </span>
         </span>
-        <time class="small faint">{brief(at!)}</time>
+        <time class="small faint">{formatShortTime(at!)}</time>
       </a>
       {children}
     </li>
   );
 }
 
-/** Line is a post in one row. It leads to one of its comments, if that is given. */
-function Line({
+/** PostRow is a post in one row. It leads to one of its comments, if that is given. */
+function PostRow({
   of,
   comment,
   at,
@@ -206,7 +206,7 @@ function Line({
     <li>
       <a href={toComment(toPost(of), comment)}>
         {item ? (
-          <PersonFace id={item.by ?? ''} size={36} />
+          <PersonAvatar id={item.by ?? ''} size={36} />
         ) : (
           <i class="face add gone">
             <Icon name={item === null ? 'lock' : 'clock'} />
@@ -220,16 +220,16 @@ function Line({
             {item ? (
               <>
                 <Origin of={item} inline />
-                {gist(item)}
+                {previewText(item)}
               </>
             ) : item === null ? (
-              say.notForYou
+              strings.notForYou
             ) : (
               '…'
             )}
           </span>
         </span>
-        <time class="small faint">{brief(at)}</time>
+        <time class="small faint">{formatShortTime(at)}</time>
       </a>
       {children}
     </li>
@@ -242,11 +242,11 @@ function Favourites() {
   const folders = [...new Set(all.flatMap((f) => f.folder || []))].sort();
   const folder = folders.includes(chosen.value) ? chosen.value : '';
   const [some, more] = useSome(all.filter((f) => !folder || f.folder === folder));
-  if (!some.length) return <Nothing icon="star" title={say.noFavourites} says={say.noFavouritesSays} />;
+  if (!some.length) return <EmptyState icon="star" title={strings.noFavourites} says={strings.noFavouritesSays} />;
   return (
     <>
       {folders.length > 0 && (
-        <div class="tabs parts" role="group" aria-label={say.folder}>
+        <div class="tabs parts" role="group" aria-label={strings.folder}>
           {['', ...folders].map((f) => (
             <button
               key={f}
@@ -262,7 +262,7 @@ function Favourites() {
         </div>
       )}
       {some.map(({ conversation_id = 0, seq = 0 }) => (
-        <Kept
+        <PostLoader
           key={keyOf({ conversation_id, seq })}
           conversation={conversation_id}
           seq={seq}
@@ -270,7 +270,7 @@ function Favourites() {
           instead={
             <p class="notice">
               <Icon name="lock" />
-              <span class="grow">{say.notForYou}</span>
+              <span class="grow">{strings.notForYou}</span>
               <button
                 class="button little"
                 onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq }).catch(() => {})}
@@ -286,46 +286,46 @@ function Favourites() {
   );
 }
 
-function Seen() {
-  const [known, again] = useAsked(
+function ViewHistory() {
+  const [known, again] = useQuery(
     () => call('Browsing.List', {}),
     () => false,
   );
   const { records = [], paused } = known.value ?? {};
   const [some, more] = useSome(unhidden(records));
   const forget = (what: { conversation_id?: number; seq?: number; all?: boolean }) =>
-    void call('Browsing.Delete', what).then(again, (no: Refused) => {
-      refusal.value = no.passing ? t.offline : no.message;
+    void call('Browsing.Delete', what).then(again, (no: ApiError) => {
+      lastError.value = no.passing ? t.offline : no.message;
     });
   const pause = (on: boolean) => {
     known.value = { ...known.value, paused: !on };
-    void post('Browsing.Pause', { paused: !on }).then(again, again);
+    void enqueue('Browsing.Pause', { paused: !on }).then(again, again);
   };
   return (
     <>
       <Rows>
-        <Switch name={say.keepRecords} hint={say.keepRecordsSays} on={known.value ? !paused : undefined} set={pause} />
+        <Switch name={strings.keepRecords} hint={strings.keepRecordsSays} on={known.value ? !paused : undefined} set={pause} />
         {records.length > 0 && (
           <li>
             <button
               class="bad"
-              onClick={() => confirm(say.forgetAllAsk, say.forgetAllSays, t.delete, () => forget({ all: true }))}
+              onClick={() => confirm(strings.forgetAllAsk, strings.forgetAllSays, t.delete, () => forget({ all: true }))}
             >
               <Icon name="bin" />
-              {say.forgetAll}
+              {strings.forgetAll}
             </button>
           </li>
         )}
       </Rows>
-      {known.value && !some.length && <Nothing icon="clock" title={say.nothingSeen} />}
+      {known.value && !some.length && <EmptyState icon="clock" title={strings.nothingSeen} />}
       {some.length > 0 && (
         <ul class="card rows lines">
           {some.map(({ conversation_id = 0, seq, at = 0 }) => {
             const drop = (
               <button
                 class="icon"
-                aria-label={say.forgetOne}
-                title={say.forgetOne}
+                aria-label={strings.forgetOne}
+                title={strings.forgetOne}
                 onClick={() => forget({ conversation_id, seq })}
               >
                 <Icon name="x" />
@@ -333,13 +333,13 @@ function Seen() {
             );
             const key = keyOf({ conversation_id, seq });
             return seq ? (
-              <Line key={key} of={{ conversation_id, seq }} at={at}>
+              <PostRow key={key} of={{ conversation_id, seq }} at={at}>
                 {drop}
-              </Line>
+              </PostRow>
             ) : (
-              <Visited key={key} conversation={conversation_id} at={at}>
+              <VisitedTribe key={key} conversation={conversation_id} at={at}>
                 {drop}
-              </Visited>
+              </VisitedTribe>
             );
           })}
         </ul>
@@ -349,7 +349,7 @@ function Seen() {
   );
 }
 
-function Visited({
+function VisitedTribe({
   conversation: conversation_id,
   at,
   children,
@@ -358,23 +358,23 @@ function Visited({
   at: number;
   children: ComponentChildren;
 }) {
-  const [{ value: tribe }] = useAsked(
+  const [{ value: tribe }] = useQuery(
     () => call('Tribes.Get', { conversation_id }),
     () => false,
   );
   return (
     <li>
       <a href={toTribe(conversation_id)}>
-        <TribeFace tribe={tribe ?? { conversation_id }} size={36} />
+        <TribeAvatar tribe={tribe ?? { conversation_id }} size={36} />
         <span class="grow">
           <b class="cut" dir="auto">
-            {tribe?.name ?? say.tribe}
+            {tribe?.name ?? strings.tribe}
           </b>
           <span class="small soft cut">
-            {tribe ? t.members(tribe.members ?? 0) : tribe === null ? say.notHere : '…'}
+            {tribe ? t.members(tribe.members ?? 0) : tribe === null ? strings.notHere : '…'}
           </span>
         </span>
-        <time class="small faint">{brief(at)}</time>
+        <time class="small faint">{formatShortTime(at)}</time>
       </a>
       {children}
     </li>

@@ -5,36 +5,36 @@ import { call } from '../api/socket.ts';
 import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/entry.ts';
-import { forEver, mute } from '../dialogs/menu.ts';
+import { forever, mute } from '../dialogs/menu.ts';
 import { Hide } from '../groups/modes.tsx';
 import { usePages } from '../groups/pagination.ts';
-import { Face, PersonFace } from '../ui/avatar.tsx';
+import { Avatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { openMenu } from '../ui/menu.tsx';
-import { Name, Rows } from '../ui/rows.tsx';
+import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
-import { Quiet } from '../push/mute.tsx';
-import { go, toChat, toTribe } from '../route.ts';
+import { MuteSettings } from '../push/mute.tsx';
+import { navigate, toChat, toTribe } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
-import { brief, moment, t } from '../i18n/all.ts';
-import { Front, Laws } from './about.tsx';
-import { askFor, copyLink, quietly, report, sanctions, type At } from './actions.tsx';
+import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
+import { TribeIntro, TribeRules } from './about.tsx';
+import { promptText, copyLink, withoutToast, report, sanctions, type MenuAnchor } from './actions.tsx';
 import { activity } from './activity.ts';
-import { useListed } from './queries.ts';
-import { keepFocus, Nothing } from './common.tsx';
-import { authorOf, Named } from './post.tsx';
-import type { Known, Part } from './tribe.tsx';
-import { say } from './strings.ts';
+import { usePagedQuery } from './queries.ts';
+import { keepFocus, EmptyState } from './common.tsx';
+import { authorOf, AuthorName } from './post.tsx';
+import type { TribeInfo, Tab } from './tribe.tsx';
+import { strings } from './strings.ts';
 
 interface Props {
-  tribe: Known;
+  tribe: TribeInfo;
   renew: () => Promise<void>;
 }
 
-export function TribePart({ part, ...props }: Props & { part: Part }) {
+export function TribeTab({ part, ...props }: Props & { part: Tab }) {
   const Shown = {
     events: Events,
     about: About,
@@ -50,7 +50,7 @@ export function TribePart({ part, ...props }: Props & { part: Part }) {
     (n) =>
       n.unread &&
       n.conversation_id === conversation_id &&
-      n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Part, string>>)[part],
+      n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Tab, string>>)[part],
   );
   useEffect(() => {
     if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {});
@@ -68,11 +68,11 @@ const Events = ({ tribe }: Props) => (
 
 const About = ({ tribe }: Props) => (
   <>
-    <Front tribe={tribe} />
+    <TribeIntro tribe={tribe} />
     {tribe.rules && (
       <>
         <h3>{t.rules}</h3>
-        <Laws rules={tribe.rules} />
+        <TribeRules rules={tribe.rules} />
       </>
     )}
   </>
@@ -87,73 +87,73 @@ function Members({ tribe: { conversation_id } }: Props) {
   ) : null;
 }
 
-export const invite = ({ conversation_id, join_rule }: Known) =>
-  void import('../groups/invite.tsx').then((m) => openSheet(m.inviteTo(conversation_id, [], join_rule === 'OPEN')));
+export const invite = ({ conversation_id, join_rule }: TribeInfo) =>
+  void import('../groups/invite.tsx').then((m) => openSheet(m.inviteSheet(conversation_id, [], join_rule === 'OPEN')));
 
 export const askToJoin = (
-  { conversation_id, question }: Pick<Known, 'conversation_id' | 'question'>,
+  { conversation_id, question }: Pick<TribeInfo, 'conversation_id' | 'question'>,
   renew: () => Promise<void>,
 ) =>
-  askFor({
-    title: say.askToJoin,
-    says: question || say.askToJoinSays,
-    field: question ? say.yourAnswer : say.fewWords,
+  promptText({
+    title: strings.askToJoin,
+    says: question || strings.askToJoinSays,
+    field: question ? strings.yourAnswer : strings.fewWords,
     most: 500,
     action: t.send,
     optional: !question,
-    done: (text) => post('Groups.AskToJoin', { conversation_id, text }).then(renew),
+    done: (text) => enqueue('Groups.AskToJoin', { conversation_id, text }).then(renew),
   });
 
-export function tribeMenu(at: At, back: HTMLElement, tribe: Known) {
+export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
   const d = dialog(tribe.conversation_id);
   openMenu(
     at,
-    say.thisTribe,
+    strings.thisTribe,
     [
       { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
-      { icon: 'hook', name: say.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
+      { icon: 'hook', name: strings.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
       d &&
         (isMuted(d)
           ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
-          : { icon: 'quiet', name: t.mute, act: () => mute(d, forEver) }),
-      tribe.role !== 'OWNER' && { icon: 'flag', name: say.reportTribe, act: () => reportTribe(tribe) },
-      tribe.role !== 'OWNER' && { icon: 'out', name: say.leave, bad: true, act: () => leave(tribe) },
+          : { icon: 'quiet', name: t.mute, act: () => mute(d, forever) }),
+      tribe.role !== 'OWNER' && { icon: 'flag', name: strings.reportTribe, act: () => reportTribe(tribe) },
+      tribe.role !== 'OWNER' && { icon: 'out', name: strings.leave, bad: true, act: () => leave(tribe) },
     ],
     undefined,
     back,
   );
 }
 
-export const reportTribe = ({ conversation_id }: Known) => report({ conversation_id }, true);
+export const reportTribe = ({ conversation_id }: TribeInfo) => report({ conversation_id }, true);
 
-const leave = ({ conversation_id }: Known) =>
-  confirm(say.leaveAsk, say.leaveSays, say.leave, () => {
-    go(toTribe());
-    void post('Groups.Leave', { conversation_id });
+const leave = ({ conversation_id }: TribeInfo) =>
+  confirm(strings.leaveAsk, strings.leaveSays, strings.leave, () => {
+    navigate(toTribe());
+    void enqueue('Groups.Leave', { conversation_id });
   });
 
 function Chats({ tribe, renew }: Props) {
   const { conversation_id, groups, rights } = tribe;
   const create = () =>
-    askFor({
-      title: say.newChat,
-      says: say.chatsSay,
+    promptText({
+      title: strings.newChat,
+      says: strings.chatsSay,
       field: t.name,
       most: 100,
       action: t.create,
       done: (name) =>
-        post('Tribes.CreateGroup', { tribe_id: conversation_id, name }).then(
+        enqueue('Tribes.CreateGroup', { tribe_id: conversation_id, name }).then(
           (made) => void openSoon(Promise.resolve(made)),
         ),
     });
   const remove = (g: TribeGroupCard, dissolve: boolean) => () =>
-    void post('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, quietly);
+    void enqueue('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, withoutToast);
   const menu = (e: Event, g: TribeGroupCard) =>
     openMenu(e, t.whatToDoWith(g.name!), [
       {
         icon: 'out',
-        name: say.detach,
-        act: () => confirm(say.detachAsk(g.name!), say.detachSays, say.detach, remove(g, false)),
+        name: strings.detach,
+        act: () => confirm(strings.detachAsk(g.name!), strings.detachSays, strings.detach, remove(g, false)),
       },
       {
         icon: 'bin',
@@ -162,10 +162,10 @@ function Chats({ tribe, renew }: Props) {
         act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)),
       },
     ]);
-  if (!groups.length && !rights.includes('SEND')) return <Nothing icon="chats" title={t.noChats} says={say.chatsSay} />;
+  if (!groups.length && !rights.includes('SEND')) return <EmptyState icon="chats" title={t.noChats} says={strings.chatsSay} />;
   return (
     <>
-      <p class="soft">{say.chatsSay}</p>
+      <p class="soft">{strings.chatsSay}</p>
       <ul class="card rows people">
         {rights.includes('SEND') && (
           <li>
@@ -173,7 +173,7 @@ function Chats({ tribe, renew }: Props) {
               <i class="face add">
                 <Icon name="plus" />
               </i>
-              {say.newChat}
+              {strings.newChat}
             </button>
           </li>
         )}
@@ -182,7 +182,7 @@ function Chats({ tribe, renew }: Props) {
           return (
             <li key={id}>
               <a href={toChat(id)}>
-                <Face id={id} name={g.name ?? ''} size={36} shape="group" />
+                <Avatar id={id} name={g.name ?? ''} size={36} shape="group" />
                 <span class="grow cut">
                   <b dir="auto">{g.name}</b>
                   <br />
@@ -192,7 +192,7 @@ function Chats({ tribe, renew }: Props) {
               {!dialog(id) && g.join_rule === 'OPEN' && (
                 <button
                   class="button little"
-                  onClick={() => void openSoon(post('Groups.Join', { conversation_id: id }).then(() => g))}
+                  onClick={() => void openSoon(enqueue('Groups.Join', { conversation_id: id }).then(() => g))}
                 >
                   {t.join}
                   <span class="sr"> {g.name}</span>
@@ -219,7 +219,7 @@ function Chats({ tribe, renew }: Props) {
 /** Reports has the open cases, the oldest first. */
 function Reports({ tribe, renew }: Props) {
   const { conversation_id } = tribe;
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     (cursor) => call('Reports.List', { conversation_id, cursor }),
     (page) => page.cases,
     (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id,
@@ -230,7 +230,7 @@ function Reports({ tribe, renew }: Props) {
     items: cases,
     page: { open = 0 },
   } = list;
-  if (!cases.length) return <Nothing icon="verified" title={say.noReports} says={say.noReportsSays} />;
+  if (!cases.length) return <EmptyState icon="verified" title={strings.noReports} says={strings.noReportsSays} />;
   const goOnAt = (i: number) => () =>
     [`.case:nth-of-type(${i + 1})`, '.case:last-of-type', '.clan h1'].forEach(keepFocus);
   return (
@@ -240,7 +240,7 @@ function Reports({ tribe, renew }: Props) {
       ))}
       {open > cases.length && (
         <button class="button" onClick={() => void more().then(goOnAt(cases.length))}>
-          {say.moreReports(open - cases.length)}
+          {strings.moreReports(open - cases.length)}
         </button>
       )}
     </>
@@ -252,28 +252,28 @@ function Case({
   one: { id: case_id, about = {}, content, reports = [] },
   decided,
 }: {
-  tribe: Known;
+  tribe: TribeInfo;
   one: ReportCaseItem;
   decided: () => Promise<unknown>;
 }) {
   const { kind = 'POST', accused, at = 0 } = about;
   const decide = (remove: boolean, reason?: string) =>
-    post('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
+    enqueue('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
   const remove = () =>
-    askFor({
-      title: say.removeIt,
-      says: say.removeSays,
-      field: say.reason,
+    promptText({
+      title: strings.removeIt,
+      says: strings.removeSays,
+      field: strings.reason,
       most: 500,
       action: t.remove,
       done: (reason) => decide(true, reason),
     });
   const escalate = () =>
     confirm(
-      say.escalateAsk,
-      say.escalateSays,
-      say.escalate,
-      () => void post('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, quietly),
+      strings.escalateAsk,
+      strings.escalateSays,
+      strings.escalate,
+      () => void enqueue('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, withoutToast),
     );
   const where =
     kind === 'POST' || kind === 'ALBUM_ITEM'
@@ -284,20 +284,20 @@ function Case({
           ? toChat(about.place_id!, about.seq)
           : undefined;
   return (
-    <article class="card case" tabIndex={-1} aria-label={say.caseOf(authorOf({ by: accused }))}>
+    <article class="card case" tabIndex={-1} aria-label={strings.caseOf(authorOf({ by: accused }))}>
       <header>
-        <PersonFace id={accused ?? ''} size={36} />
+        <PersonAvatar id={accused ?? ''} size={36} />
         <div class="grow">
           <p class="author">
-            <Named by={accused} />
+            <AuthorName by={accused} />
           </p>
           <p class="small faint">
-            {say.kinds[kind]} · {say.reportedBy(about.reporters ?? 1)} · <time>{brief(at)}</time>
+            {strings.kinds[kind]} · {strings.reportedBy(about.reporters ?? 1)} · <time>{formatShortTime(at)}</time>
           </p>
         </div>
         {where && (
           <a class="further" href={where}>
-            {say.inContext}
+            {strings.inContext}
           </a>
         )}
       </header>
@@ -308,29 +308,29 @@ function Case({
           props={{ content, conversation: conversation_id, by: accused, at }}
         />
       ) : (
-        about.forwarded && <p class="small soft">{say.forwardGone}</p>
+        about.forwarded && <p class="small soft">{strings.forwardGone}</p>
       )}
       <ul class="grounds">
         {reports.map((r, i) => (
           <li key={i}>
-            <span class="chip warn">{say.reasons[r.reason as keyof typeof say.reasons] ?? say.reasons.OTHER}</span>
+            <span class="chip warn">{strings.reasons[r.reason as keyof typeof strings.reasons] ?? strings.reasons.OTHER}</span>
             {r.text && <span class="small soft prosaic">{r.text}</span>}
           </li>
         ))}
       </ul>
-      {about.for_operator && <p class="small soft">{say.operatorHasIt}</p>}
+      {about.for_operator && <p class="small soft">{strings.operatorHasIt}</p>}
       <p class="acts">
         {kind !== 'PERSON' && (
           <button class="button bad" aria-haspopup="dialog" onClick={remove}>
-            {say.removeIt}
+            {strings.removeIt}
           </button>
         )}
-        <button class="button" onClick={() => void decide(false).catch(quietly)}>
-          {kind === 'PERSON' ? say.closeCase : say.dismiss}
+        <button class="button" onClick={() => void decide(false).catch(withoutToast)}>
+          {kind === 'PERSON' ? strings.closeCase : strings.dismiss}
         </button>
         {!about.for_operator && (
           <button class="button" aria-haspopup="dialog" onClick={escalate}>
-            {say.escalate}
+            {strings.escalate}
           </button>
         )}
         <span class="grow" />
@@ -360,18 +360,18 @@ function Records({ tribe: { conversation_id }, only: user_id }: Pick<Props, 'tri
         <ul class="card rows people lines">
           {items.value!.map((r, i) => (
             <li key={i}>
-              <PersonFace id={r.user_id ?? ''} size={36} />
+              <PersonAvatar id={r.user_id ?? ''} size={36} />
               <span class="grow">
                 <b class="cut" dir="auto">
                   {authorOf({ by: r.user_id })}
                 </b>
                 <span class="small soft cut">
-                  {say.records[r.what ?? 'JOINED']}
+                  {strings.records[r.what ?? 'JOINED']}
                   {r.by && ` · ${authorOf(r)}`}
                 </span>
               </span>
-              <time class="small faint" title={moment(r.at!)}>
-                {brief(r.at!)}
+              <time class="small faint" title={formatDateTime(r.at!)}>
+                {formatShortTime(r.at!)}
               </time>
             </li>
           ))}
@@ -393,30 +393,30 @@ function Settings({ tribe }: Props) {
             <button
               class="wide"
               aria-haspopup="dialog"
-              onClick={() => void import('./form.tsx').then((m) => m.change(tribe))}
+              onClick={() => void import('./form.tsx').then((m) => m.editTribe(tribe))}
             >
-              <Name name={say.editTribe} hint={say.editTribeSays} />
+              <RowLabel name={strings.editTribe} hint={strings.editTribeSays} />
               <span class="value">
                 <Icon name="next" small />
               </span>
             </button>
           </li>
         )}
-        {d && <Quiet dialog={d} />}
-        {d && <Hide dialog={d} name={say.hideTribe} />}
+        {d && <MuteSettings dialog={d} />}
+        {d && <Hide dialog={d} name={strings.hideTribe} />}
       </Rows>
-      <h3>{say.yourMembership}</h3>
+      <h3>{strings.yourMembership}</h3>
       <Records tribe={tribe} only={me.value} />
       <Rows>
         {role === 'OWNER' ? (
           <li>
-            <Name name={say.leave} hint={t.ownerStays} />
+            <RowLabel name={strings.leave} hint={t.ownerStays} />
           </li>
         ) : (
           <li>
             <button class="bad" onClick={() => leave(tribe)}>
               <Icon name="out" />
-              {say.leave}
+              {strings.leave}
             </button>
           </li>
         )}
@@ -426,15 +426,15 @@ function Settings({ tribe }: Props) {
               class="bad"
               onClick={() =>
                 confirm(
-                  say.dissolveAsk,
-                  say.dissolveSays,
-                  say.dissolve,
-                  () => void post('Tribes.Dissolve', { conversation_id }),
+                  strings.dissolveAsk,
+                  strings.dissolveSays,
+                  strings.dissolve,
+                  () => void enqueue('Tribes.Dissolve', { conversation_id }),
                 )
               }
             >
               <Icon name="bin" />
-              {say.dissolve}
+              {strings.dissolve}
             </button>
           </li>
         )}

@@ -2,24 +2,24 @@
 
 import { useEffect } from 'preact/hooks';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
-import { howMany } from '../groups/presence.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { memberCountLabel } from '../groups/presence.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
+import { UserBadge } from '../ui/badge.tsx';
 import { pageOf } from '../people/follows.ts';
 import { openPerson } from '../profiles/open.tsx';
-import { useFollowed } from '../profiles/presence.ts';
+import { usePresence } from '../profiles/presence.ts';
 import { toChat, toTribe } from '../route.ts';
 import { searchIn } from '../search/state.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { me, nameOf, person } from '../store/state.ts';
-import { overhear } from '../store/sync.ts';
+import { watchConversation } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 import type { Rights } from './common.tsx';
 import { Layers, Wall } from './wall.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 const owners: Rights = [
   'SEND',
@@ -34,8 +34,8 @@ const owners: Rights = [
 ];
 const followers: Rights = ['REACT'];
 
-/** AmongChats is what the address of a chat shows for a page. That of a tribe leads on to the tribe. */
-export function AmongChats({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
+/** PageInChats is what the address of a chat shows for a page. That of a tribe leads on to the tribe. */
+export function PageInChats({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const [id, of] = [d.conversation_id!, d.info?.page_of];
   useEffect(() => {
     if (of) markUnread(d, false);
@@ -48,20 +48,20 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
   const d = pageOf(of);
   const [conversation, name] = [d?.conversation_id ?? 0, nameOf(person(of))];
   const rights = !d ? [] : of === me.value ? owners : followers;
-  useFollowed([of], undefined);
-  useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
+  usePresence([of], undefined);
+  useEffect(() => (d?.info?.large ? watchConversation(conversation) : undefined), [d?.info?.large]);
   const who = (
     <>
-      <PersonFace id={of} size={38} />
+      <PersonAvatar id={of} size={38} />
       <span class="grow">
         <h1 class="who">
           <span class="cut" dir="auto">
             {name}
           </span>
-          <Mark of={person(of)} />
+          <UserBadge of={person(of)} />
         </h1>
         <p class="small soft cut">
-          {!d ? say.publicPosts : of === me.value || person(of).followers ? howMany(d) : say.posts}
+          {!d ? strings.publicPosts : of === me.value || person(of).followers ? memberCountLabel(d) : strings.posts}
         </p>
       </span>
     </>
@@ -81,14 +81,14 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
             <div class="title grow">{who}</div>
           )}
           {d && (
-            <button class="icon" aria-label={say.searchPosts} onClick={() => searchIn(conversation)}>
+            <button class="icon" aria-label={strings.searchPosts} onClick={() => searchIn(conversation)}>
               <Icon name="search" />
             </button>
           )}
           {d && of !== me.value && (
             <button
               class="icon"
-              aria-label={say.reportPage}
+              aria-label={strings.reportPage}
               aria-haspopup="dialog"
               onClick={() =>
                 void import('./actions.tsx').then((m) => m.report({ conversation_id: conversation }, true))
@@ -107,8 +107,8 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
             </button>
           )}
         </header>
-        {d && isAsked(d) && mayLeave(d) && (
-          <Lazy load={translating} what="Translating" props={{ conversation }} quiet />
+        {d && isRequested(d) && isTranslatable(d) && (
+          <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
         )}
         <div class="scroll">
           <div class="wall">

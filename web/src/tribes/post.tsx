@@ -5,42 +5,42 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
-import { answers } from '../assistant/entry.tsx';
+import { answersModule } from '../assistant/entry.tsx';
 import { captionOf, itemsOf, refOf } from '../files/content.ts';
-import { Carried } from '../files/frame.tsx';
+import { AttachmentFrame } from '../files/frame.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { Mark } from '../ui/badge.tsx';
-import { placeOf } from '../ui/menu.tsx';
-import { meetupOf, gist, label } from '../messages/preview.ts';
+import { UserBadge } from '../ui/badge.tsx';
+import { menuPosition } from '../ui/menu.tsx';
+import { meetupOf, previewText, truncate } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { hostOf } from '../messages/spans.ts';
 import { Poll } from '../messages/poll.tsx';
 import { isPoll } from '../messages/polls.ts';
-import { Words } from '../messages/message-text.tsx';
+import { MessageText } from '../messages/message-text.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import type { Message } from '../store/log.ts';
-import { again, discard, pending, post, uploading, type Sending } from '../store/outbox.ts';
+import { resend, discard, pending, enqueue, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { brief, moment, number, t } from '../i18n/all.ts';
-import { activity, same } from './activity.ts';
-import { shifts, useAsked, useAuthors } from './queries.ts';
+import { formatShortTime, formatDateTime, formatNumber, t } from '../i18n/all.ts';
+import { activity, samePost } from './activity.ts';
+import { affectsVisibility, useQuery, useAuthors } from './queries.ts';
 import { favourites } from './state.ts';
-import { reachable, sentence, toPost, toWall, Whose, type Rights } from './common.tsx';
+import { makeTabbable, errorMessage, toPost, toWall, AuthorAvatar, type Rights } from './common.tsx';
 import { Translation } from './translation.tsx';
-import { useViewed } from './views.ts';
-import { say } from './strings.ts';
+import { useViewTracking } from './views.ts';
+import { strings } from './strings.ts';
 
 /** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
-  const [now, ask] = useAsked(
+  const [now, ask] = useQuery(
     async () => (await call('Posts.Get', { conversation_id, seq })).post!,
     (event) => {
       const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
       const about =
         event.conversation === conversation_id &&
         (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
-      return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && shifts(event, conversation_id);
+      return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && affectsVisibility(event, conversation_id);
     },
     listed,
   );
@@ -71,7 +71,7 @@ export const textOf = (c: Content = {}) => c.text ?? c.post?.text ?? { text: cap
 
 export const isAlbum = (c?: Content) => Boolean(c?.text?.entities?.some((e) => e.type === 'album'));
 
-interface Shown {
+interface PostProps {
   item: PostItem;
   renew: () => Promise<void>;
   rights?: Rights;
@@ -81,18 +81,18 @@ interface Shown {
   children?: ComponentChildren; // Its comments, if it is open.
 }
 
-export function Post({ item, renew, rights, pinned, away, looked, children }: Shown) {
+export function Post({ item, renew, rights, pinned, away, looked, children }: PostProps) {
   const { conversation_id = 0, seq = 0, comments = 0 } = item;
   const edit = pending('Messages.Edit', conversation_id).findLast((s) => s.request.seq === seq);
   useAuthors(conversation_id, [item, ...(item.latest ?? [])]);
-  const viewed = useViewed(item, looked);
-  const kept = favourites.value.some((f) => same(f, item));
+  const viewed = useViewTracking(item, looked);
+  const kept = favourites.value.some((f) => samePost(f, item));
   const menu = (which: 'postMenu' | 'shareMenu') => (e: Event) => {
-    const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
+    const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
     void import('./actions.tsx').then((m) => m[which](at, back, item, rights, renew));
   };
   return (
-    <article class="card posted" ref={viewed} aria-label={say.postBy(authorOf(item))} {...reachable}>
+    <article class="card posted" ref={viewed} aria-label={strings.postBy(authorOf(item))} {...makeTabbable}>
       {pinned && (
         <p class="where small">
           <Icon name="pin" small />
@@ -108,7 +108,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
         </p>
       )}
       <Author item={item}>
-        <button class="icon" aria-label={say.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}>
+        <button class="icon" aria-label={strings.postMenu} aria-haspopup="menu" onClick={menu('postMenu')}>
           <Icon name="more" />
         </button>
       </Author>
@@ -116,7 +116,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
       <Translation under={conversation_id} item={item} />
       {children && meetupOf(item) && (
-        <Lazy load={() => import('../albums/list.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />
+        <Lazy load={() => import('../albums/list.tsx')} what="MeetupAlbums" props={{ item, rights }} quiet />
       )}
       <footer>
         <Like
@@ -126,41 +126,41 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
           may={rights ? rights.includes('REACT') : Boolean(dialog(conversation_id))}
         />
         {!children && (
-          <a class="button hushed num" href={toPost(item)} aria-label={say.comments(comments)}>
+          <a class="button hushed num" href={toPost(item)} aria-label={strings.comments(comments)}>
             <Icon name="chats" />
-            {comments > 0 && number(comments)}
+            {comments > 0 && formatNumber(comments)}
           </a>
         )}
         <button class="button hushed" aria-haspopup="menu" onClick={menu('shareMenu')}>
           <Icon name="share" />
-          {say.share}
+          {strings.share}
         </button>
         <span class="grow" />
-        {item.views && <span class="small faint num seen-by">{say.views(item.views)}</span>}
+        {item.views && <span class="small faint num seen-by">{strings.views(item.views)}</span>}
         <button
           class="button hushed"
-          aria-label={say.favourite}
-          title={say.favourite}
+          aria-label={strings.favourite}
+          title={strings.favourite}
           aria-pressed={kept}
           onClick={() => void favourites.does('Favourites.Set', { conversation_id, seq, on: !kept }).catch(() => {})}
         >
           <Icon name="star" />
         </button>
       </footer>
-      {children ?? <Glance item={item} />}
+      {children ?? <CommentSummary item={item} />}
     </article>
   );
 }
 
-/** Kept is a post that asks for itself. It is gone when the person may not read it any more. */
-export function Kept({
+/** PostLoader is a post that asks for itself. It is gone when the person may not read it any more. */
+export function PostLoader({
   conversation,
   seq,
   listed,
   closed,
   instead,
   ...rest
-}: Omit<Shown, 'item' | 'renew'> & {
+}: Omit<PostProps, 'item' | 'renew'> & {
   conversation: number;
   seq: number;
   listed?: PostItem;
@@ -171,7 +171,7 @@ export function Kept({
   useEffect(() => {
     if (closed === seq) void renew();
   }, [closed]); // Its comments were open.
-  const noticed = activity.value.find((n) => n.unread && same(n, { conversation_id: conversation, seq }))?.at;
+  const noticed = activity.value.find((n) => n.unread && samePost(n, { conversation_id: conversation, seq }))?.at;
   const known = useRef(noticed).current;
   useEffect(() => {
     if (noticed && noticed !== known) void renew();
@@ -181,13 +181,13 @@ export function Kept({
 
 export const authorOf = ({ by = '' }: { by?: string }) => nameOf(person(by));
 
-export const Named = ({ by }: { by?: string }) =>
+export const AuthorName = ({ by }: { by?: string }) =>
   by ? (
     <>
       <button class="cut" dir="auto" onClick={() => void openPerson(by)}>
         <b>{authorOf({ by })}</b>
       </button>
-      <Mark of={person(by)} />
+      <UserBadge of={person(by)} />
     </>
   ) : (
     <b>{authorOf({})}</b>
@@ -198,24 +198,24 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
   const rank = !item.page_of && { OWNER: t.owner, ADMIN: t.admin }[item.role as string];
   return (
     <header>
-      <Whose id={item.by} size={40} />
+      <AuthorAvatar id={item.by} size={40} />
       <div class="grow">
         <p class="author">
-          <Named by={item.by} />
+          <AuthorName by={item.by} />
           {rank && <span class="chip on">{rank}</span>}
         </p>
         <p class="small faint">
           {item.seq ? (
             <>
               <a href={toPost(item)}>
-                <time title={moment(item.at!)}>{brief(item.at!)}</time>
+                <time title={formatDateTime(item.at!)}>{formatShortTime(item.at!)}</time>
               </a>
               {item.edited_at ? ` · ${t.edited}` : ''} ·{' '}
             </>
           ) : null}
           <span class="keep-line">
             <Icon name={icons[kind]} />
-            {item.on_web ? say.onTheWeb : say.visibleTo[kind]}
+            {item.on_web ? strings.onTheWeb : strings.visibleTo[kind]}
           </span>
         </p>
       </div>
@@ -236,19 +236,19 @@ export function Body({
 }: {
   item: PostItem;
   whole?: boolean;
-  sending?: Sending;
+  sending?: OutboxItem;
   inside?: number;
 }) {
   const { conversation_id = 0, seq = 0, at = 0, by, content = {}, forwarded, generated } = item;
   const conversation = inside ?? conversation_id;
   const message = { type: 'MessageSent', seq, at, by, body: { content, forwarded, generated } } as Message;
-  const [text, pictures, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
-  const Generated = generated && answers()?.Generated;
+  const [text, images, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
+  const Generated = generated && answersModule()?.GeneratedMessage;
   if (Generated)
     return (
-      <Folded whole={whole}>
+      <Collapsible whole={whole}>
         <Generated conversation={conversation} message={message} />
-      </Folded>
+      </Collapsible>
     );
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
   if (!inside && meetupOf({ content }))
@@ -265,25 +265,25 @@ export function Body({
     );
   if (content.shared_post)
     return <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />;
-  if (!pictures.length && refOf(content))
+  if (!images.length && refOf(content))
     return (
       <div class="bubble filed">
-        <Carried content={content} conversation={conversation} message={message} />
+        <AttachmentFrame content={content} conversation={conversation} message={message} />
       </div>
     );
   const host = hostOf(link?.url ?? '');
-  if (!text.text && !pictures.length && !host) return <p class="soft prosaic">{gist(message.body)}</p>;
-  const { width = 3, height = 2 } = pictures[0]?.image ?? pictures[0]?.video ?? {};
-  const ratio = pictures.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : (ratios[pictures.length] ?? 1);
+  if (!text.text && !images.length && !host) return <p class="soft prosaic">{previewText(message.body)}</p>;
+  const { width = 3, height = 2 } = images[0]?.image ?? images[0]?.video ?? {};
+  const ratio = images.length === 1 ? Math.max(1, Math.min(width / height, 2.4)) : (ratios[images.length] ?? 1);
   return (
     <>
       {text.text && (
-        <Folded whole={whole}>
-          <Words said={text} tagged={(tag) => toWall(item, tag)} />
-        </Folded>
+        <Collapsible whole={whole}>
+          <MessageText said={text} tagged={(tag) => toWall(item, tag)} />
+        </Collapsible>
       )}
-      {pictures.length > 0 && (
-        <div class={`gallery n${pictures.length}`} style={{ '--ratio': ratio }}>
+      {images.length > 0 && (
+        <div class={`gallery n${images.length}`} style={{ '--ratio': ratio }}>
           <Lazy
             load={gallery}
             what="Gallery"
@@ -302,7 +302,7 @@ export function Body({
               {host}
             </b>
             <span class="small soft cut" dir="auto">
-              {label(link!.title || link!.url)}
+              {truncate(link!.title || link!.url)}
             </span>
           </span>
         </a>
@@ -311,10 +311,10 @@ export function Body({
   );
 }
 
-/** ratios are those of the whole gallery, by the number of its pictures. */
+/** ratios are those of the whole gallery, by the number of its images. */
 export const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
 
-export function Folded({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
+export function Collapsible({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
   const box = useRef<HTMLParagraphElement>(null);
   const [long, opened] = [useSignal(false), useSignal(whole)];
   useLayoutEffect(() => {
@@ -332,7 +332,7 @@ export function Folded({ whole, children }: { whole?: boolean; children: Compone
             opened.value = true;
           }}
         >
-          {say.readOn}
+          {strings.readOn}
         </button>
       )}
     </>
@@ -362,7 +362,7 @@ export function Like({
   const likes = Math.max(0, (item.likes ?? 0) + Number(liked) - Number(Boolean(item.liked)));
   const turn = async () => {
     sent.value = !liked;
-    await post('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(
+    await enqueue('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(
       renew,
       () => {},
     ); // The page shows the server's sentence.
@@ -372,18 +372,18 @@ export function Like({
     <button
       class="button hushed num"
       aria-pressed={liked}
-      aria-label={say.like(likes)}
+      aria-label={strings.like(likes)}
       disabled={!may && !liked}
       onClick={() => void turn()}
     >
       <Icon name="heart" small={small} />
-      {likes > 0 && number(likes)}
+      {likes > 0 && formatNumber(likes)}
     </button>
   );
 }
 
-/** Glance has the latest comments, and leads to the others. */
-function Glance({ item }: { item: PostItem }) {
+/** CommentSummary has the latest comments, and leads to the others. */
+function CommentSummary({ item }: { item: PostItem }) {
   const { latest = [], comments = 0 } = item;
   if (!latest.length) return null;
   return (
@@ -391,58 +391,58 @@ function Glance({ item }: { item: PostItem }) {
       <ul class="remarks">
         {latest.map((c) => (
           <li key={c.seq} class="remark">
-            <Whose id={c.by} size={30} />
+            <AuthorAvatar id={c.by} size={30} />
             <div class="grow">
               <p class="named">
                 <b class="cut" dir="auto">
                   {authorOf(c)}
                 </b>
-                <time class="tiny faint">{brief(c.at!)}</time>
+                <time class="tiny faint">{formatShortTime(c.at!)}</time>
               </p>
               <Origin of={c} />
-              <p class="text three">{gist(c)}</p>
+              <p class="text three">{previewText(c)}</p>
             </div>
           </li>
         ))}
       </ul>
       {comments > latest.length && (
         <a class="further" href={toPost(item)}>
-          {say.moreComments(comments - latest.length)}
+          {strings.moreComments(comments - latest.length)}
         </a>
       )}
     </div>
   );
 }
 
-/** Unsent is a post that the server does not have yet, or does not want. */
-export function Unsent({ sending, page }: { sending: Sending<'Messages.Send'>; page?: string }) {
+/** UnsentPost is a post that the server does not have yet, or does not want. */
+export function UnsentPost({ sending, page }: { sending: OutboxItem<'Messages.Send'>; page?: string }) {
   const { conversation_id, content, readers } = sending.request;
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
   return (
     <article class="card posted waits" aria-label={t.sending}>
       <Author item={item} />
       <Body item={item} sending={sending} />
-      <Fate sending={sending} />
+      <SendStatus sending={sending} />
     </article>
   );
 }
 
-/** Stranded is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
-export const Stranded = ({ all }: { all: readonly Sending<'Messages.Send'>[] }) => (
+/** FailedItems is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
+export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>[] }) => (
   <>
     {all
       .filter((s) => s.refused)
       .map((s) => (
         <article key={s.id} class="card posted" aria-label={t.wasNotSent}>
-          <p class="prosaic">{textOf(s.request.content).text || gist(s.request)}</p>
-          <Fate sending={s} />
+          <p class="prosaic">{textOf(s.request.content).text || previewText(s.request)}</p>
+          <SendStatus sending={s} />
         </article>
       ))}
   </>
 );
 
-/** Fate says how something stands that is on its way, and what can be done about it. */
-export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
+/** SendStatus says how something stands that is on its way, and what can be done about it. */
+export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const {
     id,
     refused,
@@ -455,16 +455,16 @@ export function Fate({ sending }: { sending: Sending<'Messages.Send'> }) {
     <footer class="acts fate">
       {refused ? (
         <p class="small wrong" role="alert">
-          {sentence(refused)}
+          {errorMessage(refused)}
         </p>
       ) : (
         <p class="small faint">
           <Icon name="clock" small />
-          {sentence(t.sending)}
+          {errorMessage(t.sending)}
         </p>
       )}
       {refused && (
-        <button class="button little" onClick={() => again(id)}>
+        <button class="button little" onClick={() => resend(id)}>
           {t.tryAgain}
         </button>
       )}

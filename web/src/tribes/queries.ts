@@ -3,20 +3,20 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { open, type Refused } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
-import { follow } from '../profiles/presence.ts';
-import type { Sending } from '../store/outbox.ts';
+import { connected, type ApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
+import { subscribePresence } from '../profiles/presence.ts';
+import type { OutboxItem } from '../store/outbox.ts';
 import { dialog, me, person } from '../store/state.ts';
-import { doubt, hear, type Heard } from '../store/sync.ts';
+import { invalidate, onEvent, type SyncEvent } from '../store/sync.ts';
 
-type Stale = (event: Heard) => unknown;
+type StaleCheck = (event: SyncEvent) => unknown;
 
-/** useHeard tells of every event while a screen is open. */
-export function useHeard(what: (event: Heard) => void) {
+/** useEvents tells of every event while a screen is open. */
+export function useEvents(what: (event: SyncEvent) => void) {
   const latest = useRef(what);
   latest.current = what;
-  useEffect(() => hear((event) => latest.current(event)), []);
+  useEffect(() => onEvent((event) => latest.current(event)), []);
 }
 
 /** useNewPosts tells of each seq at which there may be a new post. In a flood it tells only of the last few. */
@@ -24,9 +24,9 @@ export const useNewPosts = (
   among: (conversation: number) => unknown,
   what: (where: { conversation_id: number; seq: number }) => void,
 ) =>
-  useHeard((event) => {
+  useEvents((event) => {
     if ((event.type !== 'Stub' && event.type !== 'MessageSent') || !among(event.conversation!)) return;
-    paced(
+    throttled(
       () => what({ conversation_id: event.conversation!, seq: event.seq! }),
       `post ${event.conversation} ${event.seq! % 5}`,
     );
@@ -36,10 +36,10 @@ export const useNewPosts = (
 const askAgain = 3000;
 
 /**
- * useAsked returns an answer: undefined until there is one, and null if the server refuses. One question is on its way at a
+ * useQuery returns an answer: undefined until there is one, and null if the server refuses. One question is on its way at a
  * time, so a late answer never replaces a newer one. What it asks must not change: give its component a key.
  */
-export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, stale: Stale, first?: T) {
+export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, stale: StaleCheck, first?: T) {
   const answer = useSignal<T | null | undefined>(first);
   const now = useRef({ ask, running: Promise.resolve(), queued: false, gone: false, timer: 0 }).current;
   now.ask = ask;
@@ -53,7 +53,7 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
       try {
         answer.value = await now.ask(answer.peek());
       } catch (no) {
-        if (!(no as Refused).passing) answer.value = null;
+        if (!(no as ApiError).passing) answer.value = null;
         else now.timer = self.setTimeout(again, askAgain);
       }
     }));
@@ -64,8 +64,8 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
       now.gone = true;
     };
   }, []);
-  useHeard((event) => {
-    if ((event.type === 'Connected' && first === undefined) || stale(event)) paced(again, now);
+  useEvents((event) => {
+    if ((event.type === 'Connected' && first === undefined) || stale(event)) throttled(again, now);
   });
   return [answer, again] as const;
 }
@@ -73,15 +73,15 @@ export function useAsked<T>(ask: (last: T | null | undefined) => Promise<T>, sta
 /** A list that is asked for again is cut to so many pages. The others come back as the person reads on. */
 const renewed = 10;
 
-/** useListed is useAsked for a list in pages. Of the rest of a page it has the latest. Items differ by their seq, or by `keyOf`. */
-export function useListed<P extends { cursor?: string }, T extends object>(
+/** usePagedQuery is useQuery for a list in pages. Of the rest of a page it has the latest. Items differ by their seq, or by `keyOf`. */
+export function usePagedQuery<P extends { cursor?: string }, T extends object>(
   ask: (cursor: string) => Promise<P>,
   itemsOf: (page: P) => T[] | undefined,
-  stale: Stale,
+  stale: StaleCheck,
   keyOf: (item: T) => unknown = (item: { seq?: number }) => item.seq,
 ) {
   const want = useRef({ anew: true, more: false }).current;
-  const [listed, askNow] = useAsked<{ page: P; pages: number; items: T[] }>(
+  const [listed, askNow] = useQuery<{ page: P; pages: number; items: T[] }>(
     async (last) => {
       const { anew, more } = want;
       Object.assign(want, { anew: false, more: false });
@@ -118,8 +118,8 @@ export function useListed<P extends { cursor?: string }, T extends object>(
   };
 }
 
-/** shifts says whether an event may change what the person can read in a conversation. */
-export function shifts(event: Heard, conversation: number | undefined): boolean {
+/** affectsVisibility says whether an event may change what the person can read in a conversation. */
+export function affectsVisibility(event: SyncEvent, conversation: number | undefined): boolean {
   if (event.type === 'DialogJoined' || event.type === 'DialogLeft') return event.body.conversation_id === conversation;
   if (['PersonBlocked', 'PersonUnblocked', 'FriendChanged'].includes(event.type)) return true;
   return (
@@ -142,15 +142,15 @@ export function shifts(event: Heard, conversation: number | undefined): boolean 
 
 /**
  * useAuthors notices that somebody whose words are on the screen may have blocked the person. No event says so, but their card then
- * shows less. In an open tribe that takes a picture or a bio. In a large one members see nothing of each other that could go, so no cards are followed there.
+ * shows less. In an open tribe that takes an image or a bio. In a large one members see nothing of each other that could go, so no cards are followed there.
  */
 export function useAuthors(conversation: number, authors: readonly { by?: string }[]) {
   const ids = [...new Set(authors.flatMap(({ by }) => (by && by !== me.value ? by : [])))];
   const info = dialog(conversation)?.info;
   const small = info?.type === 'TRIBE' && !info.large;
   useEffect(() => {
-    if (small) follow(conversation, ids);
-  }, [ids.join(), small, open.value]);
+    if (small) subscribePresence(conversation, ids);
+  }, [ids.join(), small, connected.value]);
   const shown = new Map(
     ids
       .map(person)
@@ -161,13 +161,13 @@ export function useAuthors(conversation: number, authors: readonly { by?: string
   );
   const before = useRef(shown);
   useEffect(() => {
-    if ([...shown].some(([id, n]) => n < (before.current.get(id) ?? 0))) doubt(conversation);
+    if ([...shown].some(([id, n]) => n < (before.current.get(id) ?? 0))) invalidate(conversation);
     before.current = shown;
   }, [[...shown].join()]);
 }
 
-/** useWaiting returns what is on its way, and what has just arrived until the list has it, so that nothing blinks. */
-export function useWaiting<S extends Pick<Sending, 'id'>>(
+/** usePendingItems returns what is on its way, and what has just arrived until the list has it, so that nothing blinks. */
+export function usePendingItems<S extends Pick<OutboxItem, 'id'>>(
   sending: readonly S[],
   again: () => Promise<void>,
 ): readonly S[] {

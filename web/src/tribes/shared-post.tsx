@@ -3,14 +3,14 @@
 import type { SharedPost as Address } from '../api/types.gen.ts';
 import { itemsOf } from '../files/content.ts';
 import { useFile } from '../files/fetch.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { meetupOf, gist } from '../messages/preview.ts';
+import { meetupOf, previewText } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { toPost } from './common.tsx';
 import { authorOf, usePost } from './post.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
   const [{ value: item }] = usePost(conversation_id, seq);
@@ -21,8 +21,8 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
       <p class="handed soft">
         <Icon name="lock" />
         <span class="grow">
-          <b>{say.notForYou}</b>
-          <span class="small">{say.notForYouSays}</span>
+          <b>{strings.notForYou}</b>
+          <span class="small">{strings.notForYouSays}</span>
         </span>
       </p>
     ) : null;
@@ -31,7 +31,7 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
       <Lazy
         load={() => import('../meetups/preview.tsx')}
         what="SharedMeetup"
-        props={{ conversation: conversation_id, seq, plain: gist(item) }}
+        props={{ conversation: conversation_id, seq, plain: previewText(item) }}
         quiet
       />
     );
@@ -39,14 +39,14 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
     <a class="handed" href={toPost(item)} tabIndex={-1}>
       <span class="grow">
         <span class="author small">
-          <PersonFace id={item.by ?? ''} size={20} />
+          <PersonAvatar id={item.by ?? ''} size={20} />
           <b class="cut" dir="auto">
             {[authorOf(item), item.tribe].filter(Boolean).join(' · ')}
           </b>
         </span>
         <span class="three" dir="auto">
           <Origin of={item} inline />
-          {gist(item)}
+          {previewText(item)}
         </span>
       </span>
       {url && <img src={url} alt="" />}

@@ -2,29 +2,29 @@
 
 import { call } from '../api/socket.ts';
 import type { Favourite, TribeCard } from '../api/types.gen.ts';
-import { everyPage, mine } from '../store/resource.ts';
-import { same } from './activity.ts';
+import { fetchAllPages, userResource } from '../store/resource.ts';
+import { samePost } from './activity.ts';
 
 /** cards have what the dialogs of tribes lack: their covers. */
-export const cards = mine<readonly TribeCard[]>({
+export const cards = userResource<readonly TribeCard[]>({
   key: 'tribes',
   first: [],
   after: (there) => there,
   events: ['DialogJoined', 'DialogLeft', 'TribeChanged', 'TribeDissolving', 'TribeRestored'],
-  ask: (from) => everyPage((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
+  ask: (from) => fetchAllPages((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
 });
 
 export const keyOf = (p: Favourite) => `${p.conversation_id} ${p.seq}`;
 
-export const favourites = mine<readonly Favourite[]>({
+export const favourites = userResource<readonly Favourite[]>({
   key: 'favourites',
   first: [],
   events: ['FavouritesChanged'],
   ask: async (from) => (await from('Favourites.List', {})).favourites ?? [],
   after: (there, { method, request }) =>
-    method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !same(f, request))] : there,
+    method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !samePost(f, request))] : there,
 });
 
-/** browsed records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */
-export const browsed = (conversation_id: number, seq = 0) =>
+/** recordVisit records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */
+export const recordVisit = (conversation_id: number, seq = 0) =>
   void call('Browsing.Record', { conversation_id, seq }).catch(() => {});

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { tagged } from './tags.ts';
+import { withHashtags } from './tags.ts';
 
 const tags = (text: string) =>
-  tagged({ text }).entities?.map(({ offset = 0, length = 0 }) => text.slice(offset, offset + length)) ?? [];
+  withHashtags({ text }).entities?.map(({ offset = 0, length = 0 }) => text.slice(offset, offset + length)) ?? [];
 
 test('a hashtag begins a word and has a letter', () => {
   expect(tags('#dawn at 😀 #море, 看#日出 (#2026_trip) C# a#b #1')).toEqual(['#dawn', '#море', '#日出', '#2026_trip']);
@@ -18,7 +18,7 @@ test('a post gets no more hashtags than the server takes', () => {
 
 test('an edit marks hashtags anew, and keeps mentions', () => {
   const mention = { type: 'mention', offset: 0, length: 4, value: 'ann' };
-  expect(tagged({ text: '@Ann dawn', marks: [mention, { type: 'hashtag', offset: 5, length: 4 }] }).entities).toEqual([
+  expect(withHashtags({ text: '@Ann dawn', marks: [mention, { type: 'hashtag', offset: 5, length: 4 }] }).entities).toEqual([
     mention,
   ]);
 });

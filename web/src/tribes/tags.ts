@@ -1,8 +1,8 @@
 // The hashtags in what somebody has written.
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
-import type { Written } from '../messages/entities.ts';
-import { partsOf } from '../messages/spans.ts';
+import type { RichText } from '../messages/entities.ts';
+import { spansOf } from '../messages/spans.ts';
 
 /** The server takes so many in one post. Further ones stay plain text. */
 const most = 10;
@@ -10,10 +10,10 @@ const most = 10;
 /** A hashtag begins a word, and has a letter. Chinese has no blank before it. */
 const hashtag = /(?<=^|[\s([{"'«“，。！？：；、（\p{sc=Han}])#(?=[\p{N}_]*\p{L})[\p{L}\p{M}\p{N}_]{1,64}/gu;
 
-/** tagged is a text as it is sent, with its hashtags marked. What is part of a link or a name is none. */
-export function tagged({ text, marks = [] }: Written): Text {
+/** withHashtags is a text as it is sent, with its hashtags marked. What is part of a link or a name is none. */
+export function withHashtags({ text, marks = [] }: RichText): Text {
   const others = marks.filter((mark) => mark.type !== 'hashtag');
-  const taken = partsOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');
+  const taken = spansOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');
   const tags = [...text.matchAll(hashtag)]
     .filter(({ index }) => !taken.some((p) => p.from <= index && index < p.to))
     .slice(0, most)

@@ -2,28 +2,28 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { call, open, refusalOf } from '../api/socket.ts';
-import { paced } from '../api/throttle.ts';
+import { call, connected, toApiError } from '../api/socket.ts';
+import { throttled } from '../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { placeOf } from '../ui/menu.tsx';
-import { trimmed, type Written } from '../messages/entities.ts';
+import { menuPosition } from '../ui/menu.tsx';
+import { trimmed, type RichText } from '../messages/entities.ts';
 import { Origin } from '../messages/origin.tsx';
 import { route, toComment, toTribe } from '../route.ts';
-import { pending, post, type Sending } from '../store/outbox.ts';
+import { pending, enqueue, type OutboxItem } from '../store/outbox.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
-import { overhear } from '../store/sync.ts';
+import { watchConversation } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
-import { brief, moment, t } from '../i18n/all.ts';
+import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
 import { commentMenu } from './actions.tsx';
-import { activity, same } from './activity.ts';
-import { shifts, useAsked, useAuthors, useHeard, useListed, useWaiting } from './queries.ts';
+import { activity, samePost } from './activity.ts';
+import { affectsVisibility, useQuery, useAuthors, useEvents, usePagedQuery, usePendingItems } from './queries.ts';
 import { useField } from './field.tsx';
-import { browsed } from './state.ts';
-import { Nothing, sentence, toList, Whose, type Rights } from './common.tsx';
-import { authorOf, Body, Fate, Like, Named, Post, Stranded, textOf, usePost } from './post.tsx';
+import { recordVisit } from './state.ts';
+import { EmptyState, errorMessage, toList, AuthorAvatar, type Rights } from './common.tsx';
+import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, textOf, usePost } from './post.tsx';
 import { Translation } from './translation.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
 /** What the server takes, unless it is told otherwise. */
 const longest = 1000;
@@ -34,17 +34,17 @@ const few = 30;
 type Order = Exclude<NonNullable<ListCommentsRequest['order']>, 'ORDER_UNSPECIFIED'>;
 const orders: Order[] = ['OLDEST', 'LATEST', 'HOT'];
 
-interface Begun extends Written {
+interface CommentDraft extends RichText {
   answers?: CommentItem;
   edits?: CommentItem;
 }
 
-/** A Talk is what all comments on one post share. */
-export interface Talk {
+/** ThreadContext is what all comments on one post share. */
+export interface ThreadContext {
   item: PostItem;
   thread: number;
   rights?: Rights;
-  begun: Signal<Begun>;
+  begun: Signal<CommentDraft>;
   heard: Signal<number>; // Counts how often the comments were loaded, so that the replies follow.
   parents: Map<number, number>; // Under which comment the answer to a comment stands.
   sought?: number; // The comment that the address names.
@@ -55,7 +55,7 @@ export interface Talk {
 }
 
 /** drafts has what was begun under each post during this visit. */
-const drafts = new Map<string, Begun>();
+const drafts = new Map<string, CommentDraft>();
 
 export function OpenPost({
   conversation: conversation_id,
@@ -69,16 +69,16 @@ export function OpenPost({
   up?: string;
 }) {
   const [{ value: item }, renew] = usePost(conversation_id, seq);
-  const [{ value: thread }] = useAsked<number>(
+  const [{ value: thread }] = useQuery<number>(
     async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!,
     (event) =>
-      shifts(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id),
+      affectsVisibility(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id),
   );
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
-  const begun = useSignal<Begun>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
+  const begun = useSignal<CommentDraft>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
   const refusal = useSignal<string | undefined>(undefined); // '': they can comment.
-  const unread = activity.value.find((n) => n.unread && same(n, { conversation_id, seq }));
+  const unread = activity.value.find((n) => n.unread && samePost(n, { conversation_id, seq }));
   const [opened, sought] = [useRef(serverNow()).current, soughtNow()];
   useLayoutEffect(() => {
     const was = document.activeElement as HTMLElement;
@@ -92,9 +92,9 @@ export function OpenPost({
     };
   }, []);
   useEffect(() => {
-    if (item) browsed(conversation_id, seq);
+    if (item) recordVisit(conversation_id, seq);
   }, [Boolean(item)]);
-  useEffect(() => (item && thread ? overhear(thread) : undefined), [Boolean(item), thread]);
+  useEffect(() => (item && thread ? watchConversation(thread) : undefined), [Boolean(item), thread]);
   useEffect(() => {
     // A push names only the post. What is told while it is open changes nothing under a finger.
     const bare = toTribe(conversation_id, seq);
@@ -102,15 +102,15 @@ export function OpenPost({
       location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
     if (unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }, [Boolean(unread)]);
-  useHeard((event) => {
-    if (event.type === 'AccessChanged' && event.conversation === thread) paced(renew, thread);
+  useEvents((event) => {
+    if (event.type === 'AccessChanged' && event.conversation === thread) throttled(renew, thread);
   });
   const inPublic = item?.readers?.kind === 'PUBLIC';
   const where = item ?? { conversation_id, page_of: dialog(conversation_id)?.info?.page_of };
   return (
     <div class="layer one-post">
       <header class="bar">
-        <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : say.backToPosts}>
+        <a class="icon" ref={back} href={up || toList(where)} aria-label={up ? t.back : strings.backToPosts}>
           <Icon name="back" />
         </a>
         <h1 class="who cut grow" dir="auto">
@@ -139,8 +139,8 @@ export function OpenPost({
                 )}
               </Post>
             )}
-            {item === null && <Nothing icon="lock" title={say.notForYou} says={say.notForYouSays} />}
-            {item === null && thread ? <Stranded all={pending('Messages.Send', thread)} /> : null}
+            {item === null && <EmptyState icon="lock" title={strings.notForYou} says={strings.notForYouSays} />}
+            {item === null && thread ? <FailedItems all={pending('Messages.Send', thread)} /> : null}
             {item === null && begun.value.text && !begun.value.edits && (
               <article class="card posted" aria-label={t.wasNotSent}>
                 <p class="prosaic">{begun.value.text}</p>
@@ -152,7 +152,7 @@ export function OpenPost({
                 </footer>
               </article>
             )}
-            {item === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+            {item === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
           </div>
         </div>
       </div>
@@ -160,15 +160,15 @@ export function OpenPost({
         <div class="below-post">
           {refusal.value ? (
             <p class="closed small soft" role="status">
-              {sentence(refusal.value)}
+              {errorMessage(refusal.value)}
             </p>
           ) : (
-            <Writing conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />
+            <CommentComposer conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />
           )}
           {!refusal.value && inPublic && (
             <p class="tiny soft in-public" id="who-reads">
               <Icon name="globe" small />
-              {say.commentIsPublic}
+              {strings.commentIsPublic}
             </p>
           )}
         </div>
@@ -210,7 +210,7 @@ function Comments({
   order,
   refusal,
   ...rest
-}: Pick<Talk, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & {
+}: Pick<ThreadContext, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & {
   order: Signal<Order>;
   refusal: Signal<string | undefined>;
 }) {
@@ -220,14 +220,14 @@ function Comments({
   } = rest;
   const [heard, told] = [useSignal(0), useSignal<number | undefined>(undefined)];
   const { ask, branch, skips, all } = useBeginning(rest.sought);
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     async (cursor) => {
       const reply = await ask({ conversation_id, seq, order: order.value, cursor, limit: page });
       if (!cursor) {
         heard.value++;
         told.value = undefined;
       }
-      refusal.value = reply.refusal ? (await refusalOf('denied', reply.refusal)).message : '';
+      refusal.value = reply.refusal ? (await toApiError('denied', reply.refusal)).message : '';
       return reply;
     },
     (r) => r.comments,
@@ -237,8 +237,8 @@ function Comments({
         return !event.body.busy;
       }
       return (
-        shifts(event, conversation_id) ||
-        shifts(event, thread) ||
+        affectsVisibility(event, conversation_id) ||
+        affectsVisibility(event, thread) ||
         (event.type === 'PostChanged' && event.conversation === conversation_id && event.body.seq === seq)
       );
     },
@@ -247,7 +247,7 @@ function Comments({
     if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST';
     else await again();
   }; // Otherwise they are on a page that is not here.
-  const talk: Talk = {
+  const talk: ThreadContext = {
     ...rest,
     heard,
     branch,
@@ -256,7 +256,7 @@ function Comments({
     refusal: list?.page.refusal,
     deletes: list?.page.deletes,
   };
-  const sending = useWaiting(
+  const sending = usePendingItems(
     pending('Messages.Send', thread).filter(
       (s) => !talk.parents.has(s.request.reply?.seq ?? 0) && !list?.items.some((c) => c.seq === s.request.reply?.seq),
     ),
@@ -266,15 +266,15 @@ function Comments({
   const fresh = (told.value ?? 0) - talk.total;
   const unsent = sending.map((s) => (
     <li key={s.id}>
-      <Unsent talk={talk} sending={s} />
+      <UnsentComment talk={talk} sending={s} />
     </li>
   ));
   return (
-    <section class="talking" aria-label={say.commentsTitle}>
+    <section class="talking" aria-label={strings.commentsTitle}>
       <header>
-        <h2 class="grow">{talk.total ? say.comments(talk.total) : say.noComments}</h2>
+        <h2 class="grow">{talk.total ? strings.comments(talk.total) : strings.noComments}</h2>
         {talk.total > 1 && (
-          <div class="tabs" role="group" aria-label={say.order}>
+          <div class="tabs" role="group" aria-label={strings.order}>
             {orders.map((o) => (
               <button
                 key={o}
@@ -283,7 +283,7 @@ function Comments({
                   order.value = o;
                 }}
               >
-                {say.orders[o]}
+                {strings.orders[o]}
               </button>
             ))}
           </div>
@@ -292,7 +292,7 @@ function Comments({
       {told.value !== undefined && (
         <p class="fresh" role="status">
           <button class="button main" onClick={() => void newest()}>
-            {fresh > 0 ? say.newComments(fresh) : say.renewComments}
+            {fresh > 0 ? strings.newComments(fresh) : strings.renewComments}
           </button>
         </p>
       )}
@@ -304,7 +304,7 @@ function Comments({
             void again();
           }}
         >
-          {say.earlierComments}
+          {strings.earlierComments}
         </button>
       )}
       <ul class="remarks">
@@ -316,7 +316,7 @@ function Comments({
       </ul>
       {list.page.cursor && (
         <button class="button little" onClick={() => void more()}>
-          {say.furtherComments}
+          {strings.furtherComments}
         </button>
       )}
     </section>
@@ -324,7 +324,7 @@ function Comments({
 }
 
 /** Branch is a comment with its replies. */
-function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem; renew: () => Promise<void> }) {
+function Branch({ talk, comment: c, renew }: { talk: ThreadContext; comment: CommentItem; renew: () => Promise<void> }) {
   talk.parents.set(c.seq!, c.seq!);
   const sending = pending('Messages.Send', talk.thread).filter(
     (s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq,
@@ -345,19 +345,19 @@ function Branch({ talk, comment: c, renew }: { talk: Talk; comment: CommentItem;
             opened.value = true;
           }}
         >
-          {say.replies(c.replies)}
+          {strings.replies(c.replies)}
         </button>
       ) : null}
     </li>
   );
 }
 
-function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; sending: Sending<'Messages.Send'>[] }) {
+function Replies({ talk, parent, sending }: { talk: ThreadContext; parent: CommentItem; sending: OutboxItem<'Messages.Send'>[] }) {
   const { conversation_id = 0, seq = 0 } = talk.item;
   const { ask, skips, all } = useBeginning(
     talk.branch === parent.seq && talk.sought !== parent.seq ? talk.sought : undefined,
   );
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     (cursor) => ask({ conversation_id, seq, parent: parent.seq, cursor, limit: page }),
     (r) => r.comments,
     () => false,
@@ -377,7 +377,7 @@ function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; s
             void again();
           }}
         >
-          {say.earlierReplies}
+          {strings.earlierReplies}
         </button>
       )}
       <ul class="remarks">
@@ -386,15 +386,15 @@ function Replies({ talk, parent, sending }: { talk: Talk; parent: CommentItem; s
             <Comment talk={talk} comment={c} renew={again} under={parent} />
           </li>
         ))}
-        {useWaiting(sending, again).map((s) => (
+        {usePendingItems(sending, again).map((s) => (
           <li key={s.id}>
-            <Unsent talk={talk} sending={s} small />
+            <UnsentComment talk={talk} sending={s} small />
           </li>
         ))}
       </ul>
       {list?.page.cursor && (
         <button class="further" onClick={() => void more()}>
-          {say.furtherReplies}
+          {strings.furtherReplies}
         </button>
       )}
     </>
@@ -421,13 +421,13 @@ function Comment({
   renew,
   under,
 }: {
-  talk: Talk;
+  talk: ThreadContext;
   comment: CommentItem;
   renew: () => Promise<void>;
   under?: CommentItem;
 }) {
   useAuthors(talk.item.conversation_id!, [c]);
-  if (!c.content) return <p class="small faint absent">{say.commentGone}</p>;
+  if (!c.content) return <p class="small faint absent">{strings.commentGone}</p>;
   const { item, thread, begun } = talk;
   const edit = pending('Messages.Edit', thread).findLast((s) => s.request.seq === c.seq);
   const answer = () => {
@@ -441,20 +441,20 @@ function Comment({
   return (
     <article
       class="remark"
-      aria-label={say.commentBy(authorOf(c))}
+      aria-label={strings.commentBy(authorOf(c))}
       {...(c.seq === talk.sought && { ref: reveal, tabIndex: -1, 'aria-current': true })}
     >
-      <Whose id={c.by} size={under ? 24 : 30} />
+      <AuthorAvatar id={c.by} size={under ? 24 : 30} />
       <div class="grow">
         <p class="named">
-          <Named by={c.by} />
+          <AuthorName by={c.by} />
           {c.answers && c.answers !== under?.by && (
             <span class="tiny faint cut to-whom" dir="auto">
-              {say.toWhom(authorOf({ by: c.answers }))}
+              {strings.toWhom(authorOf({ by: c.answers }))}
             </span>
           )}
-          <time class="tiny faint" title={moment(c.at!)}>
-            {brief(c.at!)}
+          <time class="tiny faint" title={formatDateTime(c.at!)}>
+            {formatShortTime(c.at!)}
             {c.edited_at ? ` · ${t.edited}` : ''}
           </time>
         </p>
@@ -472,9 +472,9 @@ function Comment({
       </div>
       <button
         class="icon"
-        aria-label={say.commentMenu}
+        aria-label={strings.commentMenu}
         aria-haspopup="menu"
-        onClick={(e) => commentMenu(placeOf(e), talk, c, change, renew)}
+        onClick={(e) => commentMenu(menuPosition(e), talk, c, change, renew)}
       >
         <Icon name="more" />
       </button>
@@ -482,26 +482,26 @@ function Comment({
   );
 }
 
-function Unsent({ talk, sending, small }: { talk: Talk; sending: Sending<'Messages.Send'>; small?: boolean }) {
+function UnsentComment({ talk, sending, small }: { talk: ThreadContext; sending: OutboxItem<'Messages.Send'>; small?: boolean }) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
     box.current!.scrollIntoView({ block: 'nearest' });
   }, []);
   return (
     <div class="remark" ref={box}>
-      <Whose id={me.value} size={small ? 24 : 30} />
+      <AuthorAvatar id={me.value} size={small ? 24 : 30} />
       <div class="grow">
         <p class="named">
-          <Named by={me.value} />
+          <AuthorName by={me.value} />
         </p>
         <Body item={{ ...placeOfPost(talk.item), content: sending.request.content }} sending={sending} whole />
-        <Fate sending={sending} />
+        <SendStatus sending={sending} />
       </div>
     </div>
   );
 }
 
-function Writing({
+function CommentComposer({
   conversation,
   thread: conversation_id,
   begun,
@@ -509,7 +509,7 @@ function Writing({
 }: {
   conversation: number;
   thread: number;
-  begun: Signal<Begun>;
+  begun: Signal<CommentDraft>;
   inPublic: boolean;
 }) {
   const { answers, edits, text } = begun.value;
@@ -525,10 +525,10 @@ function Writing({
     const content = { text: { text: words, ...(marks?.length && { entities: [...marks] }) } };
     begun.value = { text: '' };
     if (edits)
-      post('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
+      enqueue('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
         if (!begun.value.text) begun.value = written;
       });
-    else void post('Messages.Send', { conversation_id, content, ...(answers && { reply: { seq: answers.seq } }) });
+    else void enqueue('Messages.Send', { conversation_id, content, ...(answers && { reply: { seq: answers.seq } }) });
   };
   const keys = (e: KeyboardEvent) => {
     if (e.isComposing || field.keys(e)) return;
@@ -545,7 +545,7 @@ function Writing({
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
           <span class="grow cut">
-            <b>{edits ? say.editComment : t.replyTo(authorOf(about))}</b>
+            <b>{edits ? strings.editComment : t.replyTo(authorOf(about))}</b>
             <br />
             <span class="soft" dir="auto">
               {textOf(about.content).text}
@@ -562,8 +562,8 @@ function Writing({
         id="write"
         rows={1}
         maxLength={longest}
-        placeholder={say.writeComment}
-        aria-label={say.writeComment}
+        placeholder={strings.writeComment}
+        aria-label={strings.writeComment}
         aria-describedby={inPublic ? 'who-reads' : undefined}
         {...field.props}
         onKeyDown={keys}

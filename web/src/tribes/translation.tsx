@@ -3,13 +3,13 @@
 import type { CommentItem, Content, PostItem } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { Lazy } from '../ui/lazy.tsx';
-import type { Item } from '../ui/menu.tsx';
+import type { MenuItem } from '../ui/menu.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { isAsked, mayLeave, translating } from '../translate/state.ts';
+import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 
-interface Written {
+interface TranslationTarget {
   under: number;
   thread?: number;
   item: PostItem | CommentItem;
@@ -18,19 +18,19 @@ interface Written {
 const wordsOf = (c?: Content) => c?.text?.text ?? captionOf(c);
 
 /** placeOf returns where something stands, if it has a text that may leave the server. A thread is protected if its tribe is. */
-function placeOf({ under, thread, item }: Written): Dialog | undefined {
+function placeOf({ under, thread, item }: TranslationTarget): Dialog | undefined {
   const d = { ...dialog(under), conversation_id: thread ?? under };
-  return wordsOf(item.content) && mayLeave(d) ? d : undefined;
+  return wordsOf(item.content) && isTranslatable(d) ? d : undefined;
 }
 
 /** translate is the item of a menu. */
-export function translate(what: Written): Item | false {
+export function translate(what: TranslationTarget): MenuItem | false {
   const [d, { seq }] = [placeOf(what), what.item];
   return (
     d !== undefined && {
       icon: 'globe',
-      name: isAsked(d, seq) ? t.originalOnly : t.translate,
-      act: () => void translating().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)),
+      name: isRequested(d, seq) ? t.originalOnly : t.translate,
+      act: () => void loadTranslationView().then((m) => void m.toggle(`${d.conversation_id}/${seq}`)),
     }
   );
 }
@@ -45,16 +45,16 @@ function steadied(key: string, content: Content): Content {
 }
 
 /** Translation stands below what the person has asked for, and below the posts of a page that they have translated as a whole. */
-export function Translation(what: Written) {
+export function Translation(what: TranslationTarget) {
   const [d, { seq = 0, by, content }] = [placeOf(what), what.item];
-  if (!d || !(isAsked(d, seq) || (isAsked(d) && by !== me.value))) return null;
+  if (!d || !(isRequested(d, seq) || (isRequested(d) && by !== me.value))) return null;
   const conversation = d.conversation_id!;
   return (
     <div class="text">
       <Lazy
-        load={translating}
-        what="Translated"
-        props={{ conversation, seq, content: steadied(`${conversation}/${seq}`, content!), chosen: isAsked(d, seq) }}
+        load={loadTranslationView}
+        what="MessageTranslation"
+        props={{ conversation, seq, content: steadied(`${conversation}/${seq}`, content!), chosen: isRequested(d, seq) }}
         quiet
       />
     </div>

@@ -1,30 +1,30 @@
 // One tribe, for its members and for strangers: what it is, the way in, and its parts.
 
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
+import { call, connected } from '../api/socket.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
-import { useComing } from '../meetups/upcoming.ts';
+import { useUpcoming } from '../meetups/upcoming.ts';
 import { invitations } from '../groups/invitations.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { placeOf } from '../ui/menu.tsx';
-import { Words } from '../messages/message-text.tsx';
+import { menuPosition } from '../ui/menu.tsx';
+import { MessageText } from '../messages/message-text.tsx';
 import { toChat, toTribe } from '../route.ts';
 import { searchIn } from '../search/state.ts';
-import { post } from '../store/outbox.ts';
+import { enqueue } from '../store/outbox.ts';
 import { dialog, nameOf, person, tribes } from '../store/state.ts';
-import { overhear, soon } from '../store/sync.ts';
-import { ahead, number, t } from '../i18n/all.ts';
-import { Front, Laws } from './about.tsx';
-import { shifts, useAsked } from './queries.ts';
-import { browsed } from './state.ts';
-import { keepFocus, Nothing, TribeFace } from './common.tsx';
+import { watchConversation, scheduleSync } from '../store/sync.ts';
+import { formatFutureTime, formatNumber, t } from '../i18n/all.ts';
+import { TribeIntro, TribeRules } from './about.tsx';
+import { affectsVisibility, useQuery } from './queries.ts';
+import { recordVisit } from './state.ts';
+import { keepFocus, EmptyState, TribeAvatar } from './common.tsx';
 import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
-import { say } from './strings.ts';
+import { strings } from './strings.ts';
 
-/** Known is all that the screen knows of a tribe. */
-export interface Known extends GetTribeResponse {
+/** TribeInfo is all that the screen knows of a tribe. */
+export interface TribeInfo extends GetTribeResponse {
   conversation_id: number;
   rights: RightKind[];
   groups: TribeGroupCard[];
@@ -33,7 +33,7 @@ export interface Known extends GetTribeResponse {
   requested?: boolean;
 }
 
-async function ask(conversation_id: number): Promise<Known> {
+async function ask(conversation_id: number): Promise<TribeInfo> {
   const where = { conversation_id };
   const tribe = await call('Tribes.Get', where);
   const { role, rights = [] } = tribe;
@@ -61,43 +61,43 @@ const manage = () => import('./manage.tsx');
 const events = () => import('../meetups/lists.tsx');
 
 export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
-  const [{ value: tribe }, renew] = useAsked(
+  const [{ value: tribe }, renew] = useQuery(
     () => ask(conversation),
     (event) =>
-      shifts(event, conversation) ||
+      affectsVisibility(event, conversation) ||
       (event.conversation === conversation && changes.includes(event.type)) ||
       ['JoinRequestEnded', 'InvitationReceived', 'InvitationEnded'].includes(event.type),
   );
-  const planned = useComing(conversation);
+  const planned = useUpcoming(conversation);
   const d = dialog(conversation);
   const seq = Number(part) || undefined;
   const beneath = useRef({ part: '', tag }); // An open post leaves the list from which it was opened in its place.
   if (!seq) beneath.current = { part, tag };
-  useEffect(() => (d?.info?.large ? overhear(conversation) : undefined), [d?.info?.large]);
+  useEffect(() => (d?.info?.large ? watchConversation(conversation) : undefined), [d?.info?.large]);
   useEffect(() => {
-    if (tribe && !seq) browsed(conversation);
+    if (tribe && !seq) recordVisit(conversation);
   }, [Boolean(tribe)]);
   useEffect(() => {
     if (tribe && !seq) keepFocus('.clan h1');
   }, [Boolean(tribe), tribe?.role, tribe?.requested, seq]);
   useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
-  if (!tribe) return <Absent conversation={conversation} seq={seq} refused={tribe === null} />;
+  if (!tribe) return <TribeUnavailable conversation={conversation} seq={seq} refused={tribe === null} />;
   const parts = partsOf(tribe);
   const at = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
   const top = (
     <>
-      <Head tribe={tribe} renew={renew} />
-      <Parts tribe={tribe} at={at} />
+      <Header tribe={tribe} renew={renew} />
+      <Tabs tribe={tribe} at={at} />
     </>
   );
   const hashtag = beneath.current.part === 'tag' ? beneath.current.tag : undefined;
   const up = at ? toTribe(conversation, at) : hashtag && toTribe(conversation, 'tag', hashtag);
   return (
     <>
-      <section class="side" aria-label={say.thisTribe}>
+      <section class="side" aria-label={strings.thisTribe}>
         <div class="scroll">
           {top}
-          <Around tribe={tribe} />
+          <RelatedLinks tribe={tribe} />
         </div>
       </section>
       <section class="talk opened" aria-label={tribe.name}>
@@ -106,16 +106,16 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
             <div class="narrow">{top}</div>
             <div class="wall">
               <div class="stack">
-                <Standing tribe={tribe} />
+                <StatusNotice tribe={tribe} />
                 {at ? (
                   <>
                     <header class="heading said-above">
-                      <h2>{say.parts[at]}</h2>
+                      <h2>{strings.parts[at]}</h2>
                     </header>
                     {at === 'albums' ? (
                       <Lazy load={albums} what="Albums" props={{ conversation, rights: tribe.rights }} />
                     ) : (
-                      <Lazy key={at} load={manage} what="TribePart" props={{ tribe, part: at, renew }} />
+                      <Lazy key={at} load={manage} what="TribeTab" props={{ tribe, part: at, renew }} />
                     )}
                   </>
                 ) : (
@@ -124,13 +124,13 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
                       <p class="notice">
                         <Icon name="megaphone" />
                         <span class="grow">
-                          <Words said={{ text: tribe.announcement }} />
+                          <MessageText said={{ text: tribe.announcement }} />
                         </span>
                       </p>
                     )}
                     {!tribe.role && !hashtag && (
                       <div class="unless-aside">
-                        <Front tribe={tribe} />
+                        <TribeIntro tribe={tribe} />
                       </div>
                     )}
                     {planned.coming[0] && !hashtag && (
@@ -150,13 +150,13 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
               </div>
               {!at && (
                 <div class="aside">
-                  {planned.coming[0] && <Lazy load={events} what="Beside" props={planned} quiet />}
-                  <Lazy load={albums} what="LatestPictures" props={{ conversation }} quiet />
-                  <Front tribe={tribe} />
+                  {planned.coming[0] && <Lazy load={events} what="MeetupSidebar" props={planned} quiet />}
+                  <Lazy load={albums} what="LatestImages" props={{ conversation }} quiet />
+                  <TribeIntro tribe={tribe} />
                   {tribe.rules && (
                     <div>
                       <h2>{t.rules}</h2>
-                      <Laws rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} />
+                      <TribeRules rules={tribe.rules} most={5} further={toTribe(conversation, 'about')} />
                     </div>
                   )}
                 </div>
@@ -169,9 +169,9 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   );
 }
 
-/** Absent is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
-function Absent({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
-  if (!refused && open.value)
+/** TribeUnavailable is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
+function TribeUnavailable({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
+  if (!refused && connected.value)
     return (
       <>
         <div class="side" />
@@ -187,25 +187,25 @@ function Absent({ conversation, seq, refused }: { conversation: number; seq?: nu
         </section>
       ) : (
         <section class="talk opened empty">
-          <Nothing
+          <EmptyState
             icon="tribes"
-            title={refused ? say.notHere : t.offline}
-            says={refused ? say.notHereSays : say.needsConnection}
+            title={refused ? strings.notHere : t.offline}
+            says={refused ? strings.notHereSays : strings.needsConnection}
           >
             <a class="button" href={toTribe()}>
-              {say.allTribes}
+              {strings.allTribes}
             </a>
-          </Nothing>
+          </EmptyState>
         </section>
       )}
     </>
   );
 }
 
-export type Part = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
+export type Tab = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
 
-function partsOf({ role, rights, reports, requests, visibility }: Known) {
-  const all: [Part | 'albums' | '', IconName, unknown, number?][] = [
+function partsOf({ role, rights, reports, requests, visibility }: TribeInfo) {
+  const all: [Tab | 'albums' | '', IconName, unknown, number?][] = [
     ['', 'write', true],
     ['events', 'event', true],
     ['albums', 'photo', role || visibility === 'PUBLIC'],
@@ -228,7 +228,7 @@ function reveal(row: HTMLElement | null) {
     });
 }
 
-const Parts = ({ tribe, at }: { tribe: Known; at: Part | 'albums' | '' }) => (
+const Tabs = ({ tribe, at }: { tribe: TribeInfo; at: Tab | 'albums' | '' }) => (
   <nav class="menu" aria-label={t.whatToShow} ref={reveal}>
     {partsOf(tribe).map(([part, icon, , waiting]) => (
       <a
@@ -237,31 +237,31 @@ const Parts = ({ tribe, at }: { tribe: Known; at: Part | 'albums' | '' }) => (
         aria-current={part === at ? 'page' : undefined}
       >
         <Icon name={icon} />
-        <span class="grow cut">{part ? say.parts[part] : say.posts}</span>
-        {waiting ? <span class="badge">{number(waiting)}</span> : null}
+        <span class="grow cut">{part ? strings.parts[part] : strings.posts}</span>
+        {waiting ? <span class="badge">{formatNumber(waiting)}</span> : null}
       </a>
     ))}
   </nav>
 );
 
-function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
+function Header({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void> }) {
   const { conversation_id, role, join_rule = 'INVITED' } = tribe;
   const d = dialog(conversation_id);
   const menu = (e: Event) => {
-    const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
+    const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
     void manage().then((m) => m.tribeMenu(at, back, tribe));
   };
   return (
     <header class="clan">
-      <a class="icon up" href={toTribe()} aria-label={say.allTribes}>
+      <a class="icon up" href={toTribe()} aria-label={strings.allTribes}>
         <Icon name="back" />
       </a>
-      <TribeFace tribe={tribe} size={72} />
+      <TribeAvatar tribe={tribe} size={72} />
       <h1 dir="auto" tabIndex={-1}>
         {tribe.name}
       </h1>
       <p class="small soft">
-        {t.members(d?.info?.members ?? tribe.members ?? 0)} · {say.joinedBy[join_rule]}
+        {t.members(d?.info?.members ?? tribe.members ?? 0)} · {strings.joinedBy[join_rule]}
       </p>
       <p class="acts">
         {role ? (
@@ -273,18 +273,18 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
                 onClick={() => void manage().then((m) => m.invite(tribe))}
               >
                 <Icon name="people" small />
-                {say.invite}
+                {strings.invite}
               </button>
             )}
             <button class="button little" aria-haspopup="menu" onClick={menu}>
               <Icon name="check" small />
-              {say.joined}
+              {strings.joined}
               <Icon name="down" small />
             </button>
             <button
               class="button little"
-              aria-label={say.searchPosts}
-              title={say.searchPosts}
+              aria-label={strings.searchPosts}
+              title={strings.searchPosts}
               onClick={() => searchIn(conversation_id)}
             >
               <Icon name="search" small />
@@ -292,11 +292,11 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
           </>
         ) : (
           <>
-            <WayIn tribe={tribe} renew={renew} />
+            <JoinButton tribe={tribe} renew={renew} />
             <button
               class="icon"
-              aria-label={say.reportTribe}
-              title={say.reportTribe}
+              aria-label={strings.reportTribe}
+              title={strings.reportTribe}
               aria-haspopup="dialog"
               onClick={() => void manage().then((m) => m.reportTribe(tribe))}
             >
@@ -309,18 +309,18 @@ function Head({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   );
 }
 
-function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
+function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<void> }) {
   const { conversation_id, join_rule } = tribe;
   const invited = invitations.value.some((i) => i.conversation_id === conversation_id);
   const does = (method: 'Groups.Join' | 'Groups.Decline' | 'Groups.WithdrawRequest') => () =>
-    void post(method, { conversation_id })
-      .then(soon, () => {})
+    void enqueue(method, { conversation_id })
+      .then(scheduleSync, () => {})
       .then(renew);
   if (tribe.banned || tribe.ends_at) return null;
   if (invited || join_rule === 'OPEN')
     return (
       <>
-        <button class="button main" disabled={!open.value} onClick={does('Groups.Join')}>
+        <button class="button main" disabled={!connected.value} onClick={does('Groups.Join')}>
           {t.join}
         </button>
         {invited && (
@@ -333,7 +333,7 @@ function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
   if (tribe.requested)
     return (
       <button class="button" onClick={does('Groups.WithdrawRequest')}>
-        {say.withdraw}
+        {strings.withdraw}
       </button>
     );
   return join_rule === 'BY_REQUEST' ? (
@@ -342,13 +342,13 @@ function WayIn({ tribe, renew }: { tribe: Known; renew: () => Promise<void> }) {
       aria-haspopup="dialog"
       onClick={() => void manage().then((m) => m.askToJoin(tribe, renew))}
     >
-      {say.askToJoin}
+      {strings.askToJoin}
     </button>
   ) : null;
 }
 
-/** Standing says what the person must know first: that they cannot do something, and why. */
-function Standing({ tribe }: { tribe: Known }) {
+/** StatusNotice says what the person must know first: that they cannot do something, and why. */
+function StatusNotice({ tribe }: { tribe: TribeInfo }) {
   const { conversation_id, ends_at } = tribe;
   const restriction = dialog(conversation_id)?.info?.custom_rights?.restriction;
   const invited = invitations.value.find((i) => i.conversation_id === conversation_id);
@@ -364,31 +364,31 @@ function Standing({ tribe }: { tribe: Known }) {
       {ends_at
         ? note(
             'warn',
-            say.endsAt(ahead(ends_at)),
+            strings.endsAt(formatFutureTime(ends_at)),
             true,
             tribe.role === 'OWNER' && (
-              <button class="button little" onClick={() => void post('Tribes.Restore', { conversation_id })}>
-                {say.restore}
+              <button class="button little" onClick={() => void enqueue('Tribes.Restore', { conversation_id })}>
+                {strings.restore}
               </button>
             ),
           )
         : null}
-      {tribe.banned && note('block', say.banned)}
-      {restriction && note('lock', restriction.until ? say.restrictedUntil(ahead(restriction.until)) : say.restricted)}
-      {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', say.nameLost)}
-      {!tribe.role && tribe.requested && note('clock', say.requested, false)}
+      {tribe.banned && note('block', strings.banned)}
+      {restriction && note('lock', restriction.until ? strings.restrictedUntil(formatFutureTime(restriction.until)) : strings.restricted)}
+      {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', strings.nameLost)}
+      {!tribe.role && tribe.requested && note('clock', strings.requested, false)}
       {!tribe.role && invited && note('letter', t.invitedBy(nameOf(person(invited.by!))), false)}
     </>
   );
 }
 
-/** Around leads to the tribe's chats in which the person is, and to their other tribes. */
-function Around({ tribe }: { tribe: Known }) {
+/** RelatedLinks leads to the tribe's chats in which the person is, and to their other tribes. */
+function RelatedLinks({ tribe }: { tribe: TribeInfo }) {
   const chats = tribe.groups.filter((g) => dialog(g.conversation_id!));
   const others = tribes.value.filter((d) => d.conversation_id !== tribe.conversation_id);
   return (
-    <nav class="menu around" aria-label={say.elsewhere}>
-      {chats.length > 0 && <h2>{say.yourChats}</h2>}
+    <nav class="menu around" aria-label={strings.elsewhere}>
+      {chats.length > 0 && <h2>{strings.yourChats}</h2>}
       {chats.map((g) => (
         <a key={g.conversation_id} href={toChat(g.conversation_id!)}>
           <Icon name="chats" />
@@ -398,10 +398,10 @@ function Around({ tribe }: { tribe: Known }) {
           <Unread dialog={dialog(g.conversation_id!)} />
         </a>
       ))}
-      {others.length > 0 && <h2>{tribe.role ? say.otherTribes : say.yourTribes}</h2>}
+      {others.length > 0 && <h2>{tribe.role ? strings.otherTribes : strings.yourTribes}</h2>}
       {others.map((d) => (
         <a key={d.conversation_id} href={toTribe(d.conversation_id!)}>
-          <TribeFace tribe={cardOf(d)} size={24} />
+          <TribeAvatar tribe={cardOf(d)} size={24} />
           <span class="grow cut" dir="auto">
             {d.info?.name}
           </span>

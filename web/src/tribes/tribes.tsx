@@ -4,29 +4,29 @@
 // Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
 // Any address of a post can end with comment/<seq>.
 
-import { oneStop } from '../ui/keyboard.ts';
-import { Face } from '../ui/avatar.tsx';
+import { rovingTabIndex } from '../ui/keyboard.ts';
+import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { openOwn } from '../people/follows.ts';
+import { openOwnPage } from '../people/follows.ts';
 import { route, toTribe } from '../route.ts';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { tribes } from '../store/state.ts';
-import { number, t } from '../i18n/all.ts';
+import { formatNumber, t } from '../i18n/all.ts';
 import { unreadNotices } from './activity.ts';
-import { discovers } from './discovery.ts';
+import { discoveryEnabled } from './discovery.ts';
 import { cards } from './state.ts';
-import { TribeFace } from './common.tsx';
-import { say } from './strings.ts';
+import { TribeAvatar } from './common.tsx';
+import { strings } from './strings.ts';
 
 const lists = { activity: 'bell', events: 'event', favourites: 'star', seen: 'clock' } as const;
 export type List = keyof typeof lists;
 
-export const streams = { feed: 'pulse', discover: 'search', recommended: 'globe' } as const;
+export const streams = { feed: 'activity', discover: 'search', recommended: 'globe' } as const;
 export type Stream = keyof typeof streams;
-export const offeredStreams = (): Stream[] => (discovers.value ? (Object.keys(streams) as Stream[]) : ['feed']);
+export const offeredStreams = (): Stream[] => (discoveryEnabled.value ? (Object.keys(streams) as Stream[]) : ['feed']);
 
-const found = () => void import('./form.tsx').then((m) => m.found());
+const found = () => void import('./form.tsx').then((m) => m.createTribe());
 
 export function Tribes() {
   const [first = '', part = '', tag] = route.value.at === 'tribes' ? route.value.path : [];
@@ -42,14 +42,14 @@ export function Tribes() {
         <Lazy key={part} load={() => import('./page.tsx')} what="Page" props={{ of: part, tag, up: toTribe() }} />
       ) : Object.hasOwn(lists, first) ? (
         <Lazy key={first} load={() => import('./lists.tsx')} what="OwnList" props={{ list: first as List }} />
-      ) : first === 'discover' && discovers.value ? (
+      ) : first === 'discover' && discoveryEnabled.value ? (
         <Lazy
           key={first}
           load={() => import('../feed/discover.tsx')}
           what="Discover"
           props={{ tag: part || undefined }}
         />
-      ) : first === 'recommended' && discovers.value ? (
+      ) : first === 'recommended' && discoveryEnabled.value ? (
         <Lazy key={first} load={() => import('../feed/recommended.tsx')} what="Recommended" props={{}} />
       ) : first === 'all' ? (
         <section class="talk empty">
@@ -74,21 +74,21 @@ export function Home({ at }: { at?: string }) {
     <section class="side" aria-label={t.tribes}>
       <header class="bar">
         <h1 class="grow">{t.tribes}</h1>
-        <button class="icon" aria-label={say.found} title={say.found} aria-haspopup="dialog" onClick={found}>
+        <button class="icon" aria-label={strings.found} title={strings.found} aria-haspopup="dialog" onClick={found}>
           <Icon name="plus" />
         </button>
       </header>
       <div class="scroll">
-        <nav class="menu streaming" aria-label={say.streamsTitle}>
+        <nav class="menu streaming" aria-label={strings.streamsTitle}>
           {offeredStreams().map((to) => (
             <a key={to} href={toTribe(to)} aria-current={(at === '' ? 'feed' : at) === to ? 'page' : undefined}>
               <Icon name={streams[to]} />
-              <span class="grow cut">{say.streams[to]}</span>
+              <span class="grow cut">{strings.streams[to]}</span>
             </a>
           ))}
         </nav>
         {tribes.value.length ? (
-          <ul class="dialogs" {...oneStop}>
+          <ul class="dialogs" {...rovingTabIndex}>
             {tribes.value.map((d) => (
               <li key={d.conversation_id}>
                 <Row dialog={d} />
@@ -97,24 +97,24 @@ export function Home({ at }: { at?: string }) {
           </ul>
         ) : (
           <>
-            <p class="small soft none-yet">{say.noTribes}</p>
+            <p class="small soft none-yet">{strings.noTribes}</p>
             <div class="on-phone">
               <Welcome />
             </div>
           </>
         )}
-        <nav class="menu yours" aria-label={say.yours}>
-          <button onClick={() => void openOwn()}>
+        <nav class="menu yours" aria-label={strings.yours}>
+          <button onClick={() => void openOwnPage()}>
             <Icon name="megaphone" />
-            <span class="grow cut">{say.yourPage}</span>
+            <span class="grow cut">{strings.yourPage}</span>
           </button>
           {(Object.keys(lists) as List[]).map((list) => (
             <a key={list} href={toTribe(list)} aria-current={at === list ? 'page' : undefined}>
               <Icon name={lists[list]} />
-              <span class="grow cut">{say.lists[list]}</span>
+              <span class="grow cut">{strings.lists[list]}</span>
               {list === 'activity' && unread > 0 && (
                 <span class="badge">
-                  {number(unread)}
+                  {formatNumber(unread)}
                   <span class="sr"> {t.unreadWord}</span>
                 </span>
               )}
@@ -135,7 +135,7 @@ export const cardOf = ({ conversation_id, info }: Dialog) => ({
 export const Unread = ({ dialog: d }: { dialog?: Dialog }) =>
   d?.state?.unread ? (
     <span class={isMuted(d) ? 'badge quiet' : 'badge'}>
-      {number(d.state.unread)}
+      {formatNumber(d.state.unread)}
       <span class="sr"> {t.unreadWord}</span>
     </span>
   ) : null;
@@ -144,7 +144,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
   const card = cardOf(d);
   return (
     <a href={toTribe(d.conversation_id!)} data-item tabIndex={-1}>
-      <TribeFace tribe={card} />
+      <TribeAvatar tribe={card} />
       <span class="two">
         <span>
           <b class="name cut" dir="auto">
@@ -153,7 +153,7 @@ function Row({ dialog: d }: { dialog: Dialog }) {
           {isMuted(d) && <Icon name="quiet" small />}
         </span>
         <span>
-          <span class="say cut">{card.ends_at ? say.dissolved : t.members(d.info?.members ?? 0)}</span>
+          <span class="say cut">{card.ends_at ? strings.dissolved : t.members(d.info?.members ?? 0)}</span>
           <Unread dialog={d} />
         </span>
       </span>
@@ -167,20 +167,20 @@ export function Welcome() {
     <div class="welcome">
       <div class="comb">
         {['dawn', 'cove', 'dusk'].map((art) => (
-          <Face key={art} id={art} name="" picture={`/art/${art}.svg`} shape="tribe" />
+          <Avatar key={art} id={art} name="" image={`/art/${art}.svg`} shape="tribe" />
         ))}
       </div>
-      <h2>{some ? say.chooseTribe : say.findPeople}</h2>
-      <p class="soft">{say.whatATribeIs}</p>
+      <h2>{some ? strings.chooseTribe : strings.findPeople}</h2>
+      <p class="soft">{strings.whatATribeIs}</p>
       <button class={some ? 'button' : 'button main'} aria-haspopup="dialog" onClick={found}>
-        {say.found}
+        {strings.found}
       </button>
-      {discovers.value && (
+      {discoveryEnabled.value && (
         <a class="button" href={toTribe('discover')}>
-          {say.findTribes}
+          {strings.findTribes}
         </a>
       )}
-      {!some && <p class="small faint">{say.orByLink}</p>}
+      {!some && <p class="small faint">{strings.orByLink}</p>}
     </div>
   );
 }

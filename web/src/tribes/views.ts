@@ -6,7 +6,7 @@ import type { PostItem } from '../api/types.gen.ts';
 import { me } from '../store/state.ts';
 
 /** A post counts when its head has been on the screen for so many ms: not one that is scrolled past. */
-const glance = 1000;
+const minViewTime = 1000;
 const most = 20;
 
 const waiting = new Map<number, number[]>();
@@ -21,8 +21,8 @@ function viewed(conversation_id: number, seq: number) {
   }, 100);
 }
 
-/** useViewed returns the ref for the element of a post. `then` hears of the view, too. */
-export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem, then?: () => void) {
+/** useViewTracking returns the ref for the element of a post. `then` hears of the view, too. */
+export function useViewTracking({ conversation_id = 0, seq = 0, by }: PostItem, then?: () => void) {
   const [box, told] = [useRef<HTMLElement>(null), useRef(then)];
   told.current = then;
   useEffect(() => {
@@ -31,7 +31,7 @@ export function useViewed({ conversation_id = 0, seq = 0, by }: PostItem, then?:
     let timer = 0;
     const watch = new IntersectionObserver((all) => {
       clearInterval(timer);
-      if (all.at(-1)!.isIntersecting) timer = self.setInterval(look, glance);
+      if (all.at(-1)!.isIntersecting) timer = self.setInterval(look, minViewTime);
     });
     const stop = () => {
       watch.disconnect();

@@ -3,22 +3,22 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { call, open } from '../api/socket.ts';
-import { askFor } from '../files/picker.ts';
-import { PersonFace } from '../ui/avatar.tsx';
+import { call, connected } from '../api/socket.ts';
+import { openFilePicker } from '../files/picker.ts';
+import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
-import { askPins, pins } from '../messages/pins.tsx';
-import { seen } from '../messages/read-marker.ts';
+import { fetchPins, pins } from '../messages/pins.tsx';
+import { markSeen } from '../messages/read-marker.ts';
 import type { Dialog } from '../store/dialog.ts';
-import { saidIn } from '../store/pending-messages.ts';
+import { pendingMessages } from '../store/pending-messages.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { shifts, useNewPosts, useListed, useWaiting } from './queries.ts';
-import { Edge, media, Nothing, toWall, type Rights } from './common.tsx';
-import { Kept, Unsent } from './post.tsx';
-import type { Begin } from './editor.tsx';
-import { say } from './strings.ts';
+import { affectsVisibility, useNewPosts, usePagedQuery, usePendingItems } from './queries.ts';
+import { LoadMore, media, EmptyState, toWall, type Rights } from './common.tsx';
+import { PostLoader, UnsentPost } from './post.tsx';
+import type { EditorOptions } from './editor.tsx';
+import { strings } from './strings.ts';
 
 interface Props {
   conversation: number; // 0: it is the page of somebody whom the person does not follow.
@@ -31,33 +31,33 @@ interface Props {
 
 export function Wall({ conversation, page, rights, tag: hashtag, opened, banned }: Props) {
   const d = dialog(conversation);
-  const { list, again, more } = useListed(
+  const { list, again, more } = usePagedQuery(
     (cursor) =>
       page
         ? call('Posts.OfPerson', { user_id: page, cursor, hashtag })
         : call('Posts.List', { conversation_id: conversation, cursor, hashtag }),
     (r) => r.posts,
     (event) =>
-      shifts(event, conversation) ||
+      affectsVisibility(event, conversation) ||
       (!conversation && event.type === 'AccessChanged') ||
       (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
   );
   const posts = list?.items ?? [];
-  const waiting = useWaiting(hashtag ? [] : saidIn(conversation), again);
+  const waiting = usePendingItems(hashtag ? [] : pendingMessages(conversation), again);
   const pinned = d && !hashtag ? pins(conversation).value.flatMap((p) => p.message?.seq ?? []) : [];
   const fresh = useFresh(hashtag ? undefined : d, posts[0]?.seq ?? 0, again);
   const [end, last] = [useRef<HTMLDivElement>(null), useRef<number>(undefined)];
   last.current = opened ?? last.current;
   useEffect(() => {
-    if (d && open.value && !hashtag) void askPins(conversation);
-  }, [Boolean(d), open.value]);
+    if (d && connected.value && !hashtag) void fetchPins(conversation);
+  }, [Boolean(d), connected.value]);
   useEffect(() => {
-    if (d && list && !hashtag && !opened && !fresh.n) seen(conversation, d.state?.head ?? 0);
+    if (d && list && !hashtag && !opened && !fresh.n) markSeen(conversation, d.state?.head ?? 0);
   }, [d?.state?.head, d?.state?.unread, list, opened, fresh.n]);
   const one = (seq: number) => {
     const listed = posts.find((p) => p.seq === seq);
     return (
-      <Kept
+      <PostLoader
         key={seq}
         conversation={listed?.conversation_id ?? conversation}
         seq={seq}
@@ -94,25 +94,25 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
         <p class="fresh" role="status">
           <button class="button main" onClick={show}>
             <Icon name="send" small />
-            {d?.info?.large ? say.newPosts : say.nNewPosts(fresh.n)}
+            {d?.info?.large ? strings.newPosts : strings.nNewPosts(fresh.n)}
           </button>
         </p>
       )}
       {waiting.toReversed().map((s) => (
-        <Unsent key={s.id} sending={s} page={page} />
+        <UnsentPost key={s.id} sending={s} page={page} />
       ))}
       {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
-      {list === undefined && !open.value && <Nothing icon="clock" title={t.offline} says={say.needsConnection} />}
+      {list === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
       {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
-        <Nothing
+        <EmptyState
           icon={hashtag ? 'search' : 'write'}
-          title={hashtag ? t.nothingFound : d ? say.noPosts : say.noPublicPosts}
+          title={hashtag ? t.nothingFound : d ? strings.noPosts : strings.noPublicPosts}
           says={
-            hashtag ? undefined : writes ? say.writeFirst : d ? undefined : page ? say.followToRead : say.joinToRead
+            hashtag ? undefined : writes ? strings.writeFirst : d ? undefined : page ? strings.followToRead : strings.joinToRead
           }
         />
       )}
-      <Edge page={list?.page} more={more} end={end} />
+      <LoadMore page={list?.page} more={more} end={end} />
     </>
   );
 }
@@ -144,20 +144,20 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 }
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
-  const write = (begin?: Begin) => void import('./editor.tsx').then((m) => void m.write(d, rights, begin));
-  const adding = rights.includes('SEND_VIDEOS') ? say.addMedia : say.addPictures;
+  const write = (begin?: EditorOptions) => void import('./editor.tsx').then((m) => void m.openPostEditor(d, rights, begin));
+  const adding = rights.includes('SEND_VIDEOS') ? strings.addMedia : strings.addImages;
   return (
     <div class="card prompt">
       <button class="grow" aria-haspopup="dialog" onClick={() => write()}>
-        <PersonFace id={me.value} size={36} />
-        {d.info?.page_of ? say.writeOnPage : say.writeToTribe}
+        <PersonAvatar id={me.value} size={36} />
+        {d.info?.page_of ? strings.writeOnPage : strings.writeToTribe}
       </button>
       {rights.includes('SEND_IMAGES') && (
         <button
           class="icon"
           aria-label={adding}
           title={adding}
-          onClick={() => askFor(media(rights), true, (files) => write({ files }))}
+          onClick={() => openFilePicker(media(rights), true, (files) => write({ files }))}
         >
           <Icon name="photo" />
         </button>
@@ -165,8 +165,8 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
       {rights.includes('ORGANISE') && !d.info?.page_of && (
         <button
           class="icon"
-          aria-label={say.newEvent}
-          title={say.newEvent}
+          aria-label={strings.newEvent}
+          title={strings.newEvent}
           onClick={() => void import('../meetups/form.tsx').then((m) => m.announce(d.conversation_id!))}
         >
           <Icon name="event" />
@@ -175,8 +175,8 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
       {d.info?.page_of && (
         <button
           class="icon"
-          aria-label={say.newAlbum}
-          title={say.newAlbum}
+          aria-label={strings.newAlbum}
+          title={strings.newAlbum}
           onClick={() => void import('../albums/actions.tsx').then((m) => m.create(d.conversation_id!))}
         >
           <Icon name="copy" />

@@ -1,9 +1,9 @@
-// Faces: people are round, groups and channels are square, tribes are hexagons. Without a picture they have
+// Faces: people are round, groups and channels are square, tribes are hexagons. Without an image they have
 // their initials on a colour of their own. Assistants have a sign that nobody else can have.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { open } from '../api/socket.ts';
+import { connected } from '../api/socket.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
@@ -25,13 +25,13 @@ function initials(name: string): string {
   return (first(words[0]) + (words.length > 1 ? first(words.at(-1)) : '')).toUpperCase() || '#';
 }
 
-/** isArt says whether an address is that of a picture that comes with the page. Other people choose it, so no other address is loaded. */
-export const isArt = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
+/** isBundledImage says whether an address is that of an image that comes with the page. Other people choose it, so no other address is loaded. */
+export const isBundledImage = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
 
-interface Shape {
+interface AvatarProps {
   id: string | number;
   name: string;
-  picture?: string;
+  image?: string;
   size?: number;
   shape?: 'group' | 'tribe';
   here?: boolean;
@@ -40,9 +40,9 @@ interface Shape {
 
 const photos = () => import('../files/avatar-photo.tsx');
 
-/** Face is a picture without words: the name is beside it. */
-export function Face({ id, name, picture, size, shape, here, children }: Shape) {
-  const missing = useSignal(''); // A picture that could not be loaded, for example without a network.
+/** Avatar is an image without words: the name is beside it. */
+export function Avatar({ id, name, image, size, shape, here, children }: AvatarProps) {
+  const missing = useSignal(''); // An image that could not be loaded, for example without a network.
   if (isAssistant(`${id}`))
     return (
       <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">
@@ -55,26 +55,26 @@ export function Face({ id, name, picture, size, shape, here, children }: Shape) 
       style={{ '--h': hue(id), ...(size && { '--d': `${size}px` }) }}
       aria-hidden="true"
     >
-      {picture && isArt(picture) && picture !== missing.value ? (
+      {image && isBundledImage(image) && image !== missing.value ? (
         <img
-          src={picture}
+          src={image}
           alt=""
           onError={() => {
-            missing.value = picture;
+            missing.value = image;
           }}
         />
       ) : (
         initials(name)
       )}
-      {picture?.startsWith('kith-') && (
-        <Lazy load={photos} what="FacePhoto" props={{ user: String(id), file: picture }} quiet />
+      {image?.startsWith('kith-') && (
+        <Lazy load={photos} what="AvatarPhoto" props={{ user: String(id), file: image }} quiet />
       )}
       {children}
     </span>
   );
 }
 
-export function PersonFace({ id, size, presence }: { id: string; size?: number; presence?: boolean }) {
+export function PersonAvatar({ id, size, presence }: { id: string; size?: number; presence?: boolean }) {
   const p = person(id);
   if (p.gone)
     return (
@@ -83,15 +83,15 @@ export function PersonFace({ id, size, presence }: { id: string; size?: number; 
       </span>
     );
   return (
-    <Face id={id} name={nameOf(p)} picture={p.avatar} size={size} here={presence && open.value && p.presence?.online} />
+    <Avatar id={id} name={nameOf(p)} image={p.avatar} size={size} here={presence && connected.value && p.presence?.online} />
   );
 }
 
-export function ChatFace({ dialog, size }: { dialog: Dialog; size?: number }) {
+export function ChatAvatar({ dialog, size }: { dialog: Dialog; size?: number }) {
   const person = dialog.peer || dialog.info?.page_of;
-  if (person) return <PersonFace id={person} size={size} presence={Boolean(dialog.peer)} />;
+  if (person) return <PersonAvatar id={person} size={size} presence={Boolean(dialog.peer)} />;
   return (
-    <Face
+    <Avatar
       id={dialog.conversation_id!}
       name={dialog.info?.name ?? ''}
       size={size}

@@ -4,11 +4,11 @@ import type { PersonItem } from '../api/types.gen.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
 
-export type Marked = Exclude<NonNullable<PersonItem['mark']>, 'MARK_UNSPECIFIED'>;
+export type BadgeKind = Exclude<NonNullable<PersonItem['mark']>, 'MARK_UNSPECIFIED'>;
 const icons = { VERIFIED: 'verified', STAFF: 'staff', SCAM: 'warn', FAKE: 'warn', ASSISTANT: 'ask' } as const;
 
-export function Mark({ of }: { of?: PersonItem }) {
-  const mark = of?.assistant ? 'ASSISTANT' : (of?.mark as Marked | undefined);
+export function UserBadge({ of }: { of?: PersonItem }) {
+  const mark = of?.assistant ? 'ASSISTANT' : (of?.mark as BadgeKind | undefined);
   if (!mark) return null;
   return (
     <span class={icons[mark] === 'warn' ? 'mark bad' : 'mark'} title={t.marks[mark]}>

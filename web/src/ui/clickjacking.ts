@@ -1,26 +1,26 @@
 // Another site can open any screen under somebody's pointer, between two clicks that were meant for that site (296).
 
-/** glance is how long a page must be in view, without a click, before it takes its first one. Browsers guard their own questions for as long. */
-const glance = 500;
+/** clickDelay is how long a page must be in view, without a click, before it takes its first one. Browsers guard their own questions for as long. */
+const clickDelay = 500;
 /** loading is how long new buttons count as a part of the page that is appearing. It ends, so that a busy screen stays usable. */
 const loading = 10_000;
 const controls = '.button, .wide, input';
 
-/** touched says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
-export let touched = false;
+/** hasInteracted says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
+export let hasInteracted = false;
 
-/** awaitTouch is called when the page appears. linked: an address has chosen its screen. */
-export function awaitTouch(linked: boolean) {
+/** guardFirstClick is called when the page appears. linked: an address has chosen its screen. */
+export function guardFirstClick(linked: boolean) {
   const { classList } = document.documentElement;
   let timer: ReturnType<typeof setTimeout>;
   const hold = () => {
-    if (touched || !linked) return;
+    if (hasInteracted || !linked) return;
     classList.add('unseen');
     clearTimeout(timer);
-    timer = setTimeout(() => classList.remove('unseen'), glance);
+    timer = setTimeout(() => classList.remove('unseen'), clickDelay);
   };
   const pressed = (e: Event) => {
-    if (!classList.contains('unseen')) touched = true;
+    if (!classList.contains('unseen')) hasInteracted = true;
     else if (e.type === 'pointerdown') hold();
   };
   for (const press of ['pointerdown', 'keydown', 'click']) addEventListener(press, pressed, true);

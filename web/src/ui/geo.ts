@@ -8,7 +8,7 @@ export interface Point {
 const radius = 6_371_007; // In m.
 const radians = (degrees = 0) => (degrees * Math.PI) / 180;
 
-export function metres(p: Point, q: Point): number {
+export function distanceMetres(p: Point, q: Point): number {
   const half = (a?: number, b?: number) => Math.sin((radians(a) - radians(b)) / 2) ** 2;
   const chord =
     half(p.latitude, q.latitude) +
@@ -23,5 +23,5 @@ export function offset(from: Point, to: Point): [x: number, y: number] {
     Math.sin(east) * Math.cos(b),
     Math.cos(a) * Math.sin(b) - Math.sin(a) * Math.cos(b) * Math.cos(east),
   );
-  return [metres(from, to) * Math.sin(bearing), -metres(from, to) * Math.cos(bearing)];
+  return [distanceMetres(from, to) * Math.sin(bearing), -distanceMetres(from, to) * Math.cos(bearing)];
 }

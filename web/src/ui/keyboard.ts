@@ -3,9 +3,9 @@
 
 const at = () => document.activeElement as HTMLElement;
 
-/** move goes through a menu or a list. Its items have data-item. */
-export function move(event: KeyboardEvent) {
-  if (aside(event)) return;
+/** moveFocus goes through a menu or a list. Its items have data-item. */
+export function moveFocus(event: KeyboardEvent) {
+  if (moveFocusSideways(event)) return;
   const step = { ArrowDown: 1, ArrowUp: -1, Home: -Infinity, End: Infinity }[event.key];
   if (!step || event.altKey) return;
   const items = itemsOf(event.currentTarget as HTMLElement);
@@ -15,8 +15,8 @@ export function move(event: KeyboardEvent) {
   event.preventDefault();
 }
 
-/** aside goes to the next or the last thing in the same item, and says whether the key was for that. */
-export function aside(event: KeyboardEvent): boolean {
+/** moveFocusSideways goes to the next or the last thing in the same item, and says whether the key was for that. */
+export function moveFocusSideways(event: KeyboardEvent): boolean {
   const one = at().closest<HTMLElement>('.bubble, .quick, li');
   const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
   if (!one || !step || event.altKey || at().matches('textarea, select, input:not([type=checkbox])')) return false;
@@ -30,10 +30,10 @@ export function aside(event: KeyboardEvent): boolean {
 
 const itemsOf = (box: HTMLElement) => [...box.querySelectorAll<HTMLElement>('[role=menuitem], [data-item]')];
 
-/** oneStop makes a list one stop for Tab: it leads to the item that is open, or to the first. What is in it has tabIndex -1. */
-export const oneStop = {
+/** rovingTabIndex makes a list one stop for Tab: it leads to the item that is open, or to the first. What is in it has tabIndex -1. */
+export const rovingTabIndex = {
   tabIndex: 0,
-  onKeyDown: move,
+  onKeyDown: moveFocus,
   onFocusIn({ currentTarget: list, target }: FocusEvent & { currentTarget: HTMLElement }) {
     if (target === list && !list.matches(':focus-visible')) return; // A click beside the items.
     list.tabIndex = -1; // Otherwise Shift+Tab would not leave it.
@@ -44,8 +44,8 @@ export const oneStop = {
   },
 };
 
-/** toList leads from a field to the list below it: by the arrow, or by any key if the caller says so. */
-export function toList(event: KeyboardEvent, anyKey = false) {
+/** focusList leads from a field to the list below it: by the arrow, or by any key if the caller says so. */
+export function focusList(event: KeyboardEvent, anyKey = false) {
   if (event.key !== 'ArrowDown' && !anyKey) return;
   const list = (event.currentTarget as HTMLElement).closest('dialog, section')!.querySelector<HTMLElement>('ul.scroll');
   if (list) itemsOf(list)[0]?.focus();

@@ -4,7 +4,7 @@
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { refusal } from '../store/outbox.ts';
+import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
 
@@ -55,5 +55,5 @@ addEventListener('vite:preloadError', (event) => {
 addEventListener('unhandledrejection', (event) => {
   if (event.reason !== unloaded) return;
   event.preventDefault();
-  refusal.value = t.notLoadedWhy;
+  lastError.value = t.notLoadedWhy;
 });

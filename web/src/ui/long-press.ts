@@ -5,8 +5,8 @@
 const long = 550;
 const far = 10;
 
-/** hearHolding begins to watch for it on the whole page. */
-export function hearHolding() {
+/** listenForLongPress begins to watch for it on the whole page. */
+export function listenForLongPress() {
   addEventListener('pointerdown', ({ pointerType, isPrimary, target, clientX, clientY }) => {
     if (pointerType === 'mouse' || !isPrimary) return;
     const stop = new AbortController();

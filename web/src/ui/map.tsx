@@ -19,23 +19,23 @@ export function useSize(box: RefObject<HTMLElement | null>) {
   return size.value;
 }
 
-/** round returns the longest round distance, in km, that has room in `most` px. */
-export function round(perKm: number, most: number) {
+/** roundDistance returns the longest round distance, in km, that has room in `most` px. */
+export function roundDistance(perKm: number, most: number) {
   const power = 10 ** Math.floor(Math.log10(most / perKm));
   return power * ([5, 2].find((n) => n * power * perKm <= most) ?? 1);
 }
 
-export function Ruler({ perKm, most }: { perKm: number; most: number }) {
-  const km = round(perKm, most);
+export function ScaleBar({ perKm, most }: { perKm: number; most: number }) {
+  const km = roundDistance(perKm, most);
   return (
     <span class="ruler tiny" aria-hidden="true">
       <i style={{ width: `${km * perKm}px` }} />
-      {distance(km)}
+      {formatDistance(km)}
     </span>
   );
 }
 
-export const distance = (km: number, digits = km < 10 ? 1 : 2) =>
+export const formatDistance = (km: number, digits = km < 10 ? 1 : 2) =>
   (km < 0.8 ? km * 1000 : km).toLocaleString(language.value, {
     style: 'unit',
     unit: km < 0.8 ? 'meter' : 'kilometer',

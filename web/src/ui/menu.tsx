@@ -4,32 +4,32 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { move } from './keyboard.ts';
+import { moveFocus } from './keyboard.ts';
 import { Icon, type IconName } from './icons.tsx';
 
-export interface Item {
+export interface MenuItem {
   icon: IconName;
   name: string;
   act: () => void;
   bad?: boolean;
 }
 
-export interface Place {
+export interface MenuPosition {
   x: number;
   y: number;
   over: number; // Where a menu ends if there is no room below.
 }
 
-interface Opened extends Place {
+interface MenuState extends MenuPosition {
   label: string;
-  items: Item[];
+  items: MenuItem[];
   above?: ComponentChildren;
   back: HTMLElement | null;
 }
-const opened = signal<Opened | undefined>(undefined);
+const opened = signal<MenuState | undefined>(undefined);
 
-/** placeOf is where a menu opens: at a click of the second button, or below what was used. */
-export function placeOf(event: Event): Place {
+/** menuPosition is where a menu opens: at a click of the second button, or below what was used. */
+export function menuPosition(event: Event): MenuPosition {
   const { left, top, bottom } = ((event.currentTarget ?? event.target) as HTMLElement).getBoundingClientRect();
   return event instanceof MouseEvent && event.type === 'contextmenu' && event.clientX
     ? { x: event.clientX, y: event.clientY, over: event.clientY }
@@ -38,15 +38,15 @@ export function placeOf(event: Event): Place {
 
 /** openMenu opens a menu where something has happened. above stands over the items; back gets the focus after it. */
 export function openMenu(
-  at: Event | Place,
+  at: Event | MenuPosition,
   label: string,
-  items: (Item | false | undefined)[],
+  items: (MenuItem | false | undefined)[],
   above?: ComponentChildren,
   back = document.activeElement as HTMLElement | null,
 ) {
   if (at instanceof Event) at.preventDefault();
   opened.value = {
-    ...(at instanceof Event ? placeOf(at) : at),
+    ...(at instanceof Event ? menuPosition(at) : at),
     label,
     items: items.filter((i) => typeof i === 'object'),
     above,
@@ -92,7 +92,7 @@ export function Menu() {
         if (e.key === 'Escape') {
           e.preventDefault();
           closeMenu();
-        } else move(e);
+        } else moveFocus(e);
       }}
     >
       {menu.above}

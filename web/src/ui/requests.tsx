@@ -1,12 +1,12 @@
 // What waits for the person's decision. It stands in the header of a list, so that nothing in the
 // list moves when a request arrives.
 
-import { number, t } from '../i18n/index.ts';
+import { formatNumber, t } from '../i18n/index.ts';
 
-export const Requests = ({ n, show }: { n: number; show: () => void }) =>
+export const RequestsButton = ({ n, show }: { n: number; show: () => void }) =>
   n > 0 && (
     <button class="button little" onClick={show}>
       {t.requests}
-      <span class="soft">{number(n)}</span>
+      <span class="soft">{formatNumber(n)}</span>
     </button>
   );

@@ -5,13 +5,13 @@ import { Icon } from './icons.tsx';
 
 export const Rows = ({ children }: { children: ComponentChildren }) => <ul class="card rows">{children}</ul>;
 
-interface Named {
+interface LabelProps {
   name: string;
   hint?: string;
   lang?: string;
 }
 
-export const Name = ({ name, hint, lang }: Named) => (
+export const RowLabel = ({ name, hint, lang }: LabelProps) => (
   <span class="grow">
     <b lang={lang}>{name}</b>
     {hint && (
@@ -23,16 +23,16 @@ export const Name = ({ name, hint, lang }: Named) => (
   </span>
 );
 
-interface Switched extends Named {
+interface SwitchProps extends LabelProps {
   on: boolean | undefined;
   set: (on: boolean) => void;
 }
 
 /** Switch is on or off. Until it is known which, it cannot be changed. */
-export const Switch = ({ name, hint, on, set }: Switched) => (
+export const Switch = ({ name, hint, on, set }: SwitchProps) => (
   <li>
     <label>
-      <Name name={name} hint={hint} />
+      <RowLabel name={name} hint={hint} />
       <input
         class="switch"
         type="checkbox"
@@ -46,41 +46,41 @@ export const Switch = ({ name, hint, on, set }: Switched) => (
   </li>
 );
 
-interface One extends Named {
+interface RadioProps extends LabelProps {
   group: string;
   on: boolean;
   choose: () => void;
 }
 
 /** Radio is on while all others of its group are off. */
-export const Radio = ({ group, on, choose, ...named }: One) => (
+export const Radio = ({ group, on, choose, ...named }: RadioProps) => (
   <li>
     <label>
-      <Name {...named} />
+      <RowLabel {...named} />
       <input class="pick" type="radio" name={group} checked={on} onChange={choose} />
     </label>
   </li>
 );
 
-interface Chosen<V> extends Named {
+interface SelectProps<V> extends LabelProps {
   now: V;
   among: readonly (readonly [V, string])[];
   set?: (to: V) => void;
 }
 
-/** Choice is one of a few values. Without set it only says which. */
-export function Choice<V extends string | number>({ name, hint, now, among, set }: Chosen<V>) {
+/** Select is one of a few values. Without set it only says which. */
+export function Select<V extends string | number>({ name, hint, now, among, set }: SelectProps<V>) {
   if (!set)
     return (
       <li>
-        <Name name={name} hint={hint} />
+        <RowLabel name={name} hint={hint} />
         <span class="soft">{among.find(([v]) => v === now)?.[1]}</span>
       </li>
     );
   return (
     <li>
       <label>
-        <Name name={name} hint={hint} />
+        <RowLabel name={name} hint={hint} />
         <span class="value">
           <select value={now} onChange={(e) => set(among[e.currentTarget.selectedIndex]![0])}>
             {among.map(([v, says]) => (

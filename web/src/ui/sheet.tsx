@@ -3,25 +3,25 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { touched } from './clickjacking.ts';
+import { hasInteracted } from './clickjacking.ts';
 import { t } from '../i18n/index.ts';
 import { Icon } from './icons.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
-/** covered counts the dialogs that stand in front of the page. */
-export const covered = signal(0);
+/** modalCount counts the dialogs that stand in front of the page. */
+export const modalCount = signal(0);
 
-/** cover shows a dialog in front of the page, until the returned function is called. */
-export function cover(dialog: HTMLDialogElement): () => void {
+/** showModal shows a dialog in front of the page, until the returned function is called. */
+export function showModal(dialog: HTMLDialogElement): () => void {
   const closed = () => closeSheet();
   dialog.addEventListener('close', closed);
   dialog.showModal();
-  covered.value++;
+  modalCount.value++;
   return () => {
     dialog.removeEventListener('close', closed); // Its place may be another sheet's by then.
     dialog.close();
-    covered.value--;
+    modalCount.value--;
   };
 }
 
@@ -33,8 +33,8 @@ export const closeSheet = () => {
   opened.value = undefined;
 };
 
-/** Sheets shows the one that is open. It stands once in the page. */
-export function Sheets() {
+/** SheetHost shows the one that is open. It stands once in the page. */
+export function SheetHost() {
   const What = opened.value;
   return What ? <What /> : null;
 }
@@ -42,7 +42,7 @@ export function Sheets() {
 export function Sheet({ title, children }: { title: string; children: ComponentChildren }) {
   const box = useRef<HTMLDialogElement>(null);
   const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
-  useLayoutEffect(() => cover(box.current!), []);
+  useLayoutEffect(() => showModal(box.current!), []);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: a click on the backdrop closes the dialog, as Esc does
     <dialog
@@ -81,12 +81,12 @@ export function confirm(
       <p class="soft pad">{explanation}</p>
       {choices}
       <footer class="ends">
-        <button class="button" autofocus={!touched} onClick={closeSheet}>
+        <button class="button" autofocus={!hasInteracted} onClick={closeSheet}>
           {t.cancel}
         </button>
         <button
           class={`button ${tone}`}
-          autofocus={touched}
+          autofocus={hasInteracted}
           onClick={() => {
             closeSheet();
             act();

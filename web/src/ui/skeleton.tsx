@@ -4,14 +4,14 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { t } from '../i18n/all.ts';
 
-const patience = 300;
+const showDelay = 300;
 
-export function Wait() {
+export function Skeleton() {
   const late = useSignal(false);
   useEffect(() => {
     const timer = setTimeout(() => {
       late.value = true;
-    }, patience);
+    }, showDelay);
     return () => clearTimeout(timer);
   }, []);
   if (!late.value) return null;

@@ -1,8 +1,8 @@
 // Русский, для экранов об учётной записи.
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   signInOrUp: 'Войдите или создайте учётную запись.',
   mail: 'почта',
   phone: 'телефон',

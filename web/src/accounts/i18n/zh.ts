@@ -1,8 +1,8 @@
 // 中文，用于账号相关的界面。
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   signInOrUp: '登录，或创建新账号。',
   mail: '邮箱',
   phone: '手机号',

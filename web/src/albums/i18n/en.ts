@@ -29,12 +29,12 @@ export const en = {
   removeAsk: 'Remove this from the album?',
   removeSays: 'It disappears for everybody. This cannot be undone.',
 
-  plead: 'Remove me from this picture',
-  pleadAsk: 'Are you in this picture?',
-  pleadSays:
+  requestRemoval: 'Remove me from this picture',
+  removalTitle: 'Are you in this picture?',
+  removalHint:
     'Whoever has added it and the moderators are asked to remove it. They are not told who asks. Usually it is hidden until they answer, and you are told the answer.',
-  pleadDo: 'Ask to remove it',
-  pleaded: plural('en', {
+  removalButton: 'Ask to remove it',
+  removalRequests: plural('en', {
     one: 'Somebody asks for # photo to be removed',
     other: 'People ask for # photos to be removed',
   }),
@@ -43,7 +43,7 @@ export const en = {
     `Somebody says that they are in it. It is hidden, and without an answer it is removed (${when}).`,
   stillShown: 'Somebody says that they are in it. It is still shown, and stays unless you remove it.',
   keep: 'Keep it',
-  yourPlea: (when: string) => `Your request (${when})`,
+  yourRemovalRequest: (when: string) => `Your request (${when})`,
   hiddenNow: 'The picture is hidden until somebody answers.',
   outcomes: {
     WAITING: 'It waits for an answer. Many pictures are hidden here already, so this one is still shown.',
@@ -54,4 +54,4 @@ export const en = {
   },
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,7 +1,7 @@
 import { plural } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   albums: 'Альбомы',
   allAlbums: 'Все альбомы',
   newAlbum: 'Новый альбом',
@@ -28,12 +28,12 @@ export const ru: Words = {
   removeAsk: 'Убрать это из альбома?',
   removeSays: 'Снимок исчезнет для всех. Это нельзя отменить.',
 
-  plead: 'Убрать меня с этого снимка',
-  pleadAsk: 'Вы есть на этом снимке?',
-  pleadSays:
+  requestRemoval: 'Убрать меня с этого снимка',
+  removalTitle: 'Вы есть на этом снимке?',
+  removalHint:
     'Того, кто его добавил, и модераторов попросят его убрать. Они не узнают, кто просит. Обычно до их ответа снимок скрыт, а ответ вам сообщат.',
-  pleadDo: 'Попросить убрать',
-  pleaded: plural('ru', {
+  removalButton: 'Попросить убрать',
+  removalRequests: plural('ru', {
     one: 'Просят убрать # снимок',
     few: 'Просят убрать # снимка',
     many: 'Просят убрать # снимков',
@@ -43,7 +43,7 @@ export const ru: Words = {
   hiddenUntil: (when) => `Кто-то говорит, что есть на снимке. Он скрыт и без ответа будет удалён: ${when}.`,
   stillShown: 'Кто-то говорит, что есть на снимке. Он пока виден и останется, если вы его не уберёте.',
   keep: 'Оставить',
-  yourPlea: (when) => `Ваша просьба (${when})`,
+  yourRemovalRequest: (when) => `Ваша просьба (${when})`,
   hiddenNow: 'Снимок скрыт, пока кто-нибудь не ответит.',
   outcomes: {
     WAITING: 'Она ждёт ответа. Здесь уже скрыто много снимков, поэтому этот пока виден.',

@@ -1,7 +1,7 @@
 import { plural } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   albums: '相册',
   allAlbums: '全部相册',
   newAlbum: '新建相册',
@@ -28,16 +28,16 @@ export const zh: Words = {
   removeAsk: '从相册中移除？',
   removeSays: '所有人都将看不到它。此操作无法撤销。',
 
-  plead: '照片里有我，请移除',
-  pleadAsk: '你在这张照片里吗？',
-  pleadSays: '我们会请添加者和管理员移除它，但不会告诉他们是谁提出的。在他们答复之前，照片通常会被隐藏；你会收到答复。',
-  pleadDo: '请求移除',
-  pleaded: plural('zh', { other: '有人请求移除 # 张照片' }),
+  requestRemoval: '照片里有我，请移除',
+  removalTitle: '你在这张照片里吗？',
+  removalHint: '我们会请添加者和管理员移除它，但不会告诉他们是谁提出的。在他们答复之前，照片通常会被隐藏；你会收到答复。',
+  removalButton: '请求移除',
+  removalRequests: plural('zh', { other: '有人请求移除 # 张照片' }),
   answer: '答复',
   hiddenUntil: (when) => `有人说自己在照片里。照片已隐藏；若无人答复，将于${when}移除。`,
   stillShown: '有人说自己在照片里。照片仍在显示；你不移除，它就会保留。',
   keep: '保留',
-  yourPlea: (when) => `你的请求（${when}）`,
+  yourRemovalRequest: (when) => `你的请求（${when}）`,
   hiddenNow: '在有人答复之前，照片已隐藏。',
   outcomes: {
     WAITING: '正在等待答复。这里已有很多照片被隐藏，所以这一张仍在显示。',

@@ -155,4 +155,4 @@ export const en = {
   keptTexts: 'Texts that are kept',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

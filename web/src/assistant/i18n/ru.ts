@@ -1,11 +1,11 @@
 // Russian, for assistants.
 
 import { russian } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
 const days = russian('# день', '# дня', '# дней');
 
-export const ru: Words = {
+export const ru: Strings = {
   overview: 'Обзор',
   overviewSays: 'Пропущенное, напоминания',
   assistants: 'Ассистенты',

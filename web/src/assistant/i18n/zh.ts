@@ -1,9 +1,9 @@
 // Chinese, for assistants.
 
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   overview: '概览',
   overviewSays: '错过的内容、提醒',
   assistants: '助手',

@@ -60,4 +60,4 @@ export const en = {
   adviseQuestion: 'Which of the tribes and events that are recommended to me suit me best, and why?',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

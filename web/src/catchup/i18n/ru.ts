@@ -1,7 +1,7 @@
 import { russian } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   sinceWhen: 'За какое время',
   stretches: { unread: 'Непрочитанное', day: 'За сутки', week: 'За 7 дней' },
   messages: russian('# сообщение', '# сообщения', '# сообщений'),

@@ -1,7 +1,7 @@
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   sinceWhen: '时间范围',
   stretches: { unread: '未读', day: '最近 24 小时', week: '最近 7 天' },
   messages: chinese('# 条消息'),

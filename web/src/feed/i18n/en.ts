@@ -55,4 +55,4 @@ export const en = {
   nothingSays: 'Join a tribe that has tags, or look at what is near you.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

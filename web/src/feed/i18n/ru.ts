@@ -1,8 +1,8 @@
 // Russian, for the feed, discovery and recommendations.
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   quiet: 'Пока ничего нового',
   quietSays:
     'Здесь появляются записи ваших племён и страниц, на которые вы подписаны: сначала новые. Тех, где выключен звук, здесь нет.',

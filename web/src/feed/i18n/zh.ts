@@ -1,8 +1,8 @@
 // Chinese, for the feed, discovery and recommendations.
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   quiet: '还没有新内容',
   quietSays: '你的部落和你关注的主页的帖子会显示在这里，最新的在前。已静音的不会显示。',
   theEnd: '没有更多了。',

@@ -15,7 +15,7 @@ export const en = {
   once: 'Opens once',
   onceSays: 'It disappears when it is closed. A screenshot is still possible',
   notOnce: 'Only a single photo can open once, and not as a document.',
-  filmAsItIs: 'A WebM video is sent as it is, and may tell where it was taken.',
+  videoAsItIs: 'A WebM video is sent as it is, and may tell where it was taken.',
   onlyAsDocument: 'Cannot be shown in a chat. It goes as a document, which may tell where it was taken.',
   tooLarge: (most: string) => `Not sent: a file has at most ${most}.`,
   empty: 'Not sent: it is empty, or a folder.',
@@ -76,7 +76,7 @@ export const en = {
   yourPhoto: 'Your photo',
   movePhoto: 'Drag it, or use the arrow keys, to choose the part that is shown',
   zoom: 'Zoom',
-  noPicture: 'This browser cannot read this picture. Choose a JPEG or a PNG.',
+  noImage: 'This browser cannot read this picture. Choose a JPEG or a PNG.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

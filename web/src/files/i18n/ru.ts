@@ -1,9 +1,9 @@
 // Russian, for the screens with files.
 
 import { russian } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   sendPhotos: (n) => (n === 1 ? 'Отправить фото' : `Отправить ${n} фото`),
   sendFiles: russian('Отправить # файл', 'Отправить # файла', 'Отправить # файлов'),
   sendVideo: 'Отправить видео',
@@ -15,7 +15,7 @@ export const ru: Words = {
   once: 'На один просмотр',
   onceSays: 'Исчезнет после закрытия. Снимок экрана всё равно возможен',
   notOnce: 'На один просмотр можно отправить только одно фото, и не как документ.',
-  filmAsItIs: 'Видео WebM уйдёт как есть, с местом съёмки, если оно записано.',
+  videoAsItIs: 'Видео WebM уйдёт как есть, с местом съёмки, если оно записано.',
   onlyAsDocument: 'В чате это не показать. Уйдёт как файл, с местом съёмки, если оно записано.',
   tooLarge: (most) => `Не будет отправлен: файл может быть не больше ${most}.`,
   empty: 'Не будет отправлен: это пустой файл или папка.',
@@ -72,5 +72,5 @@ export const ru: Words = {
   yourPhoto: 'Ваше фото',
   movePhoto: 'Перетащите фото или нажимайте стрелки, чтобы выбрать видимую часть',
   zoom: 'Масштаб',
-  noPicture: 'Браузер не может прочитать это изображение. Выберите JPEG или PNG.',
+  noImage: 'Браузер не может прочитать это изображение. Выберите JPEG или PNG.',
 };

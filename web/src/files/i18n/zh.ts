@@ -1,9 +1,9 @@
 // Chinese, for the screens with files.
 
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   sendPhotos: chinese('发送 # 张照片'),
   sendFiles: chinese('发送 # 个文件'),
   sendVideo: '发送视频',
@@ -15,7 +15,7 @@ export const zh: Words = {
   once: '仅可查看一次',
   onceSays: '关闭后即消失，但对方仍可截屏',
   notOnce: '只有单张照片可设为仅可查看一次，且不能作为文档发送。',
-  filmAsItIs: 'WebM 视频将原样发送，其中的拍摄地点会保留。',
+  videoAsItIs: 'WebM 视频将原样发送，其中的拍摄地点会保留。',
   onlyAsDocument: '无法在聊天中显示，将以文件形式发送，其中的拍摄地点会保留。',
   tooLarge: (most) => `不会发送：文件最大为 ${most}。`,
   empty: '不会发送：这是空文件或文件夹。',
@@ -72,5 +72,5 @@ export const zh: Words = {
   yourPhoto: '你的照片',
   movePhoto: '拖动照片或使用方向键，选择要显示的部分',
   zoom: '缩放',
-  noPicture: '此浏览器无法读取这张图片，请选择 JPEG 或 PNG。',
+  noImage: '此浏览器无法读取这张图片，请选择 JPEG 或 PNG。',
 };

@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   parts: { requests: 'Заявки', links: 'Ссылки', roles: 'Роли', log: 'Журнал', permissions: 'Права' },
   rights: {
     SEND: 'Писать',

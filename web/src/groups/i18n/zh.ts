@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   parts: { requests: '申请', links: '链接', roles: '角色', log: '日志', permissions: '权限' },
   rights: {
     SEND: '发言',

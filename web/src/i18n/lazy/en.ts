@@ -80,12 +80,12 @@ export const en = {
   genders: { woman: 'Woman', man: 'Man', 'non-binary': 'Non-binary' },
   status: 'Status',
   statusSays: 'Shown to those who may see whether you are online',
-  changePicture: 'Change picture',
+  changeAvatar: 'Change picture',
   uploadPhoto: 'Upload a photo',
   uploadingPhoto: 'Uploading your photo…',
-  choosePicture: 'Choose a picture',
-  noPicture: 'Initials, no picture',
-  pictureNumber: (n: number) => `Picture ${n}`,
+  chooseAvatar: 'Choose a picture',
+  noImage: 'Initials, no picture',
+  avatarNumber: (n: number) => `Picture ${n}`,
   username: 'Username',
   usernameSays: 'Others can find you by it',
   take: 'Take it',
@@ -324,4 +324,4 @@ export const en = {
   dontSend: 'Do not send',
 };
 
-export type Later = typeof en;
+export type LazyStrings = typeof en;

@@ -1,9 +1,9 @@
 // Русский, для экранов, которые загружаются позже.
 
 import { russian as forms } from '../plural.ts';
-import type { Later } from './en.ts';
+import type { LazyStrings } from './en.ts';
 
-export const ru: Later = {
+export const ru: LazyStrings = {
   loading: 'Загрузка',
   signInLink: 'Ссылка для входа',
   signInHelp: 'Вставьте ссылку, которую вам дали для этого сервера.',
@@ -70,12 +70,12 @@ export const ru: Later = {
   genders: { woman: 'Женский', man: 'Мужской', 'non-binary': 'Небинарный' },
   status: 'Статус',
   statusSays: 'Виден тем, кто может видеть, в сети ли вы',
-  changePicture: 'Сменить фото',
+  changeAvatar: 'Сменить фото',
   uploadPhoto: 'Загрузить фото',
   uploadingPhoto: 'Фото загружается…',
-  choosePicture: 'Выберите фото',
-  noPicture: 'Инициалы без фото',
-  pictureNumber: (n) => `Фото ${n}`,
+  chooseAvatar: 'Выберите фото',
+  noImage: 'Инициалы без фото',
+  avatarNumber: (n) => `Фото ${n}`,
   username: 'Имя пользователя',
   usernameSays: 'По нему вас могут найти',
   take: 'Занять',

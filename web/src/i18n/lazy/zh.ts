@@ -1,9 +1,9 @@
 // 简体中文，用于稍后加载的界面。
 
 import { chinese as count } from '../plural.ts';
-import type { Later } from './en.ts';
+import type { LazyStrings } from './en.ts';
 
-export const zh: Later = {
+export const zh: LazyStrings = {
   loading: '正在加载',
   signInLink: '登录链接',
   signInHelp: '请粘贴这台服务器的登录链接。',
@@ -61,12 +61,12 @@ export const zh: Later = {
   genders: { woman: '女', man: '男', 'non-binary': '非二元' },
   status: '状态',
   statusSays: '能看到你是否在线的人可见',
-  changePicture: '更换头像',
+  changeAvatar: '更换头像',
   uploadPhoto: '上传照片',
   uploadingPhoto: '正在上传照片…',
-  choosePicture: '选择头像',
-  noPicture: '不用头像，显示首字',
-  pictureNumber: (n) => `头像 ${n}`,
+  chooseAvatar: '选择头像',
+  noImage: '不用头像，显示首字',
+  avatarNumber: (n) => `头像 ${n}`,
   username: '用户名',
   usernameSays: '别人可以用它找到你',
   take: '使用',

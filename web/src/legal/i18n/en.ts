@@ -164,4 +164,4 @@ export const en = {
     `Whoever runs this server has made a copy of everything that it stores about you: ${when}.`,
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

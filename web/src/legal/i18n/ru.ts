@@ -1,8 +1,8 @@
 // Russian, for the screens about a person's rights.
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   needsConnection: 'Нет связи. Это покажет сервер, когда будет доступен.',
 
   whenBorn: 'Когда вы родились?',

@@ -1,8 +1,8 @@
 // Chinese, for the screens about a person's rights.
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   needsConnection: '你已离线。连接到服务器后会显示。',
 
   whenBorn: '你的出生日期是？',

@@ -42,4 +42,4 @@ export const en = {
   cameNear: (name: string, far: string, at: string) => `${name} is near: ${far} away at ${at}`,
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   sendHere: 'Отправить, где я сейчас',
   sendHereSays: 'Одна точка. Останется, как любое сообщение.',
   share: (time) => `Транслировать геопозицию ${time}`,

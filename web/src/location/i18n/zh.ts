@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   sendHere: '发送我现在的位置',
   sendHereSays: '只有一个点，会像其他消息一样保留。',
   share: (time) => `共享我的实时位置 ${time}`,

@@ -182,4 +182,4 @@ export const en = {
   ended: 'The address has stopped working.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,12 +1,12 @@
 // Russian, for meetups.
 
 import { russian } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
 const every = (once: string, one: string, few: string, many: string) => (n: number) =>
   n === 1 ? once : russian(one, few, many)(n);
 
-export const ru: Words = {
+export const ru: Strings = {
   // When
   underWay: 'уже идёт',
   over: 'Прошла',

@@ -1,9 +1,9 @@
 // Chinese, for meetups.
 
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   // When
   underWay: '正在进行',
   over: '已结束',

@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   whoSees: 'Кто видит вас рядом',
   hidden: 'Вас не видно',
   hiddenSays: 'Покажитесь, чтобы увидеть, кто рядом.',

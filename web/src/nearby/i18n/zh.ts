@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   whoSees: '谁能在附近看到你',
   hidden: '你已隐藏',
   hiddenSays: '显示自己后，才能看到附近的人。',

@@ -3,14 +3,14 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Icon } from '../../ui/icons.tsx';
-import { Name } from '../../ui/rows.tsx';
+import { RowLabel } from '../../ui/rows.tsx';
 import { openSheet, Sheet } from '../../ui/sheet.tsx';
 import { language } from '../../i18n/all.ts';
-import { markPrivate, trouble, unmarkPrivate } from '../locate.ts';
-import { recall, written } from '../state.ts';
-import { agreed, attempt, busy, troubleInWords } from '../visibility.tsx';
-import { say as common } from '../strings.ts';
-import { say } from './strings.ts';
+import { markPrivate, locationError, unmarkPrivate } from '../locate.ts';
+import { loadLocalState, localStateVersion } from '../state.ts';
+import { hasConsent, attempt, busy, locationErrorMessage } from '../visibility.tsx';
+import { strings as common } from '../strings.ts';
+import { strings } from './strings.ts';
 
 /** maxPrivate bounds the list. None is ever pushed out, for the person would be shown there again. */
 const maxPrivate = 20;
@@ -19,20 +19,20 @@ const maxPrivate = 20;
 function usePrivate() {
   useEffect(() => {
     const changed = () => {
-      written.value++;
+      localStateVersion.value++;
     };
     addEventListener('storage', changed);
     return () => removeEventListener('storage', changed);
   }, []);
-  void written.value;
-  return recall().private ?? [];
+  void localStateVersion.value;
+  return loadLocalState().private ?? [];
 }
 
-export function Private() {
+export function PrivatePlaces() {
   const { length } = usePrivate();
   const edit = () => {
-    trouble.value = undefined;
-    openSheet(Editing);
+    locationError.value = undefined;
+    openSheet(PrivatePlacesEditor);
   };
   return (
     <p class="folk">
@@ -42,16 +42,16 @@ export function Private() {
         </span>
         <span class="grow">
           <span class="who">
-            <b class="cut">{say.privatePlaces}</b>
+            <b class="cut">{strings.privatePlaces}</b>
           </span>
-          <span class="small soft cut">{length ? say.privateCount(length) : say.noPrivate}</span>
+          <span class="small soft cut">{length ? strings.privateCount(length) : strings.noPrivate}</span>
         </span>
       </button>
     </p>
   );
 }
 
-function Editing() {
+function PrivatePlacesEditor() {
   const all = usePrivate();
   const marked = useSignal(false);
   const button = useRef<HTMLButtonElement>(null);
@@ -59,7 +59,7 @@ function Editing() {
   const mark = () =>
     attempt(async () => {
       marked.value = false;
-      const given = await agreed();
+      const given = await hasConsent();
       busy.value = 'fix';
       await markPrivate(given);
       marked.value = true;
@@ -70,35 +70,35 @@ function Editing() {
     button.current?.focus(); // The one that was pressed is gone.
   };
   return (
-    <Sheet title={say.privatePlaces}>
+    <Sheet title={strings.privatePlaces}>
       <div class="form scroll">
-        {say.privateSays.map((text, i) => (
+        {strings.privateSays.map((text, i) => (
           <p key={text} class={i ? 'small soft' : ''}>
             {text}
           </p>
         ))}
         {all.length > 0 && (
-          <ul class="rows" aria-label={say.privatePlaces}>
+          <ul class="rows" aria-label={strings.privatePlaces}>
             {all.map(({ at }, i) => (
               <li key={at}>
-                <Name
-                  name={say.privatePlace(i + 1)}
-                  hint={say.markedOn(
+                <RowLabel
+                  name={strings.privatePlace(i + 1)}
+                  hint={strings.markedOn(
                     new Date(at).toLocaleString(language.value === 'en' ? 'en-GB' : language.value, {
                       dateStyle: 'long',
                       timeStyle: 'short',
                     }),
                   )}
                 />
-                <button class="icon" aria-label={say.deletePrivate(i + 1)} onClick={() => unmark(at)}>
+                <button class="icon" aria-label={strings.deletePrivate(i + 1)} onClick={() => unmark(at)}>
                   <Icon name="bin" />
                 </button>
               </li>
             ))}
           </ul>
         )}
-        <p class={trouble.value ? 'small wrong' : 'small soft'} role="status">
-          {troubleInWords() || (full ? say.privateFull(maxPrivate) : marked.value && say.marked)}
+        <p class={locationError.value ? 'small wrong' : 'small soft'} role="status">
+          {locationErrorMessage() || (full ? strings.privateFull(maxPrivate) : marked.value && strings.marked)}
         </p>
         <footer class="ends">
           <button
@@ -107,7 +107,7 @@ function Editing() {
             aria-disabled={full || Boolean(busy.value)}
             onClick={() => void (full || mark())}
           >
-            {busy.value === 'fix' ? common.findingYou : say.neverHere}
+            {busy.value === 'fix' ? common.findingYou : strings.neverHere}
           </button>
         </footer>
       </div>

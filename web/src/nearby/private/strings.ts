@@ -1,6 +1,6 @@
 // The words of private places. They are apart from those of Nearby, which the details of a group and locations load, too.
 
-import { wordsFrom } from '../../i18n/load.ts';
-import type { Words } from './i18n/en.ts';
+import { loadStrings } from '../../i18n/load.ts';
+import type { Strings } from './i18n/en.ts';
 
-export const say = await wordsFrom<Words>((next) => import(`./i18n/${next}.ts`));
+export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));

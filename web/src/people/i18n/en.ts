@@ -247,4 +247,4 @@ export const en = {
   allowChildHint: 'With the code that they see',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,9 +1,9 @@
 // Русский, для экранов о людях.
 
 import { plural } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   atOnce: 'Изменения действуют сразу, даже для тех, кто смотрит прямо сейчас.',
   whoCanSee: 'Кто видит',
   whoCanReach: 'Кто может с вами связаться',

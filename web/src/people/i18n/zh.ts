@@ -1,8 +1,8 @@
 // 中文，用于与人有关的页面。
 
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   atOnce: '更改立即生效，正在查看的人也不例外。',
   whoCanSee: '谁可以看到',
   whoCanReach: '谁可以联系你',

@@ -47,4 +47,4 @@ export const en = {
   newMessage: 'New message',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

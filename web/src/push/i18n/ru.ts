@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   whenAway: 'Kith уведомляет о сообщениях, пока вы в него не смотрите, даже если вкладка закрыта.',
   here: 'Показывать уведомления',
   hereSays:

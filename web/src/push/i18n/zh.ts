@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   whenAway: '你没在看 Kith 时，它会通知你有新消息，即使标签页已经关闭。',
   here: '显示通知',
   hereSays: '开启即表示你同意通知经由浏览器厂商的服务传送。对方知道发送的时间，但无法读取内容。',

@@ -52,4 +52,4 @@ export const en = {
   again: 'Try again',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

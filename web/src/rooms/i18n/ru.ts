@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   newRoom: 'Новая комната',
   roomSays: 'Войти может любой, у кого есть ссылка. Каждый слышит то, что сказано при нём, и ничего не сохраняется.',
   open: 'Открыть комнату',

@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   newRoom: '新建聊天室',
   roomSays: '有链接的人都可以进来。每个人只能看到自己在场时的发言，内容不会保存。',
   open: '开设聊天室',

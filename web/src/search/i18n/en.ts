@@ -39,4 +39,4 @@ export const en = {
   suggestSays: 'Only you see them. If you turn this off, the list is deleted.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,7 +1,7 @@
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   filters: '筛选消息',
   filter: {
     within: { name: '范围', any: '所有聊天' },

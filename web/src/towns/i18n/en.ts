@@ -8,4 +8,4 @@ export const en = {
   none: 'Only larger towns are known. Try one nearby, or paste a point from a map, such as 48.86, 2.35.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

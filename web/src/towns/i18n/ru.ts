@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   choose: 'Выберите место',
   town: 'Город или широта и долгота',
   towns: 'Города',

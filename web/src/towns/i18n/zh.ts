@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   choose: '选择地点',
   town: '城市，或纬度和经度',
   towns: '城市',

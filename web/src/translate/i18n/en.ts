@@ -29,4 +29,4 @@ export const en = {
   noConnection: 'There is no connection.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   text: {
     title: 'Перевод сообщений',
     says: 'Переводчик получает сообщения, которые вы выбрали, или те, что вы видите в чате с включённым переводом.',

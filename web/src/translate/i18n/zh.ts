@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   text: {
     title: '翻译消息',
     says: '翻译服务会收到你选择的消息，或你在已开启翻译的聊天中看到的消息。',

@@ -159,11 +159,11 @@ export const en = {
   editPost: 'Edit post',
   postText: 'Text of the post',
   whatIsNew: 'What is new?',
-  addPictures: 'Add pictures',
+  addImages: 'Add pictures',
   addMedia: 'Add pictures or films',
   noMedia: 'This browser cannot show this file. Choose a JPEG, a PNG or an MP4.',
   addLink: 'Add a link',
-  mostPictures: (n: number) => `A post has at most ${n} pictures.`,
+  maxImages: (n: number) => `A post has at most ${n} pictures.`,
   publish: 'Publish',
   whoSees: 'Who sees it',
   readers: {
@@ -316,4 +316,4 @@ export const en = {
   forgetAllSays: 'They are deleted on all your devices. Your favourites stay.',
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

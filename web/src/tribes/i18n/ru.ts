@@ -1,9 +1,9 @@
 // Russian, for tribes, pages and posts.
 
 import { russian } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   // The list of tribes
   found: 'Основать племя',
   noTribes: 'Вы пока не состоите ни в одном племени.',
@@ -158,11 +158,11 @@ export const ru: Words = {
   editPost: 'Изменить запись',
   postText: 'Текст записи',
   whatIsNew: 'Что нового?',
-  addPictures: 'Добавить фото',
+  addImages: 'Добавить фото',
   addMedia: 'Добавить фото или видео',
   noMedia: 'Браузер не может показать этот файл. Выберите JPEG, PNG или MP4.',
   addLink: 'Добавить ссылку',
-  mostPictures: (n) => `В записи может быть не больше ${n} фото.`,
+  maxImages: (n) => `В записи может быть не больше ${n} фото.`,
   publish: 'Опубликовать',
   whoSees: 'Кто увидит',
   readers: {

@@ -1,9 +1,9 @@
 // Chinese, for tribes, pages and posts.
 
 import { chinese } from '../../i18n/plural.ts';
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   // The list of tribes
   found: '创建部落',
   noTribes: '你还没有加入部落。',
@@ -156,11 +156,11 @@ export const zh: Words = {
   editPost: '编辑帖子',
   postText: '帖子正文',
   whatIsNew: '有什么新鲜事？',
-  addPictures: '添加图片',
+  addImages: '添加图片',
   addMedia: '添加图片或视频',
   noMedia: '此浏览器无法显示这个文件，请选择 JPEG、PNG 或 MP4。',
   addLink: '添加链接',
-  mostPictures: (n) => `一篇帖子最多 ${n} 张图片。`,
+  maxImages: (n) => `一篇帖子最多 ${n} 张图片。`,
   publish: '发布',
   whoSees: '谁可以看',
   readers: {

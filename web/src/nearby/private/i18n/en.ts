@@ -17,4 +17,4 @@ export const en = {
   privateFull: (most: number) => `You can have ${most} private places. Delete one to mark another.`,
 };
 
-export type Words = typeof en;
+export type Strings = typeof en;

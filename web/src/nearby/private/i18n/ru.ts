@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const ru: Words = {
+export const ru: Strings = {
   privatePlaces: 'Личные места',
   noPrivate: 'Скрываться дома и на работе',
   privateCount: (n) => `В этом браузере: ${n}`,

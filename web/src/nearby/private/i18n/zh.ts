@@ -1,6 +1,6 @@
-import type { Words } from './en.ts';
+import type { Strings } from './en.ts';
 
-export const zh: Words = {
+export const zh: Strings = {
   privatePlaces: '私密地点',
   noPrivate: '在家或工作地点时不显示',
   privateCount: (n) => `此浏览器中有 ${n} 个`,
