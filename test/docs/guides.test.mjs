@@ -71,7 +71,8 @@ test('the guide leads from an empty folder to a chat that loses and doubles noth
 /** community saves the files of that guide for a server, and returns what they export and print. */
 async function community(reader, port) {
   await reader.hasSDK();
-  for (const { name, code } of await codeBlocks('community')) await reader.adds(name, code.replace(':8000', `:${port}`));
+  for (const { name, code } of await codeBlocks('community'))
+    await reader.adds(name, code.replace(':8000', `:${port}`));
   const guide = await import(`${reader.dir}/community.mjs`);
   const connect = (token) => {
     const client = guide.connect(token);
@@ -319,7 +320,10 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
   await reader.runs(code.upload);
   assert.equal((await readFile(`${reader.dir}/small.jpg`)).readUInt16BE(), 0xffd8);
 
-  const video = Buffer.concat([await readFile(resolvePath('../../internal/media/testdata/video.webm')), randomBytes(24 << 20)]);
+  const video = Buffer.concat([
+    await readFile(resolvePath('../../internal/media/testdata/video.webm')),
+    randomBytes(24 << 20),
+  ]);
   await Promise.all([reader.hasPackages(), reader.adds('film.webm', video), reader.adds('tus.mjs', code['tus.mjs'])]);
   let [cuts, sent] = [0, 0];
   network.server.on('connection', (socket) => {

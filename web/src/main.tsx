@@ -49,7 +49,9 @@ function App() {
   return (
     <>
       <StatusBanner />
-      {ownShares.value.live?.length ? <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet /> : null}
+      {ownShares.value.live?.length ? (
+        <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet />
+      ) : null}
       {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
       <div
         class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
@@ -176,7 +178,9 @@ function Chat() {
   if (at.at === 'chat' && at.details)
     return <Lazy load={() => import('./groups/details.tsx')} what="Details" props={{ dialog }} />;
   if (at.at === 'chat' && at.files && dialog.side !== 'ASKED')
-    return <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="SharedFiles" props={{ dialog }} />;
+    return (
+      <Lazy key={at.conversation} load={() => import('./files/shared.tsx')} what="SharedFiles" props={{ dialog }} />
+    );
   if (at.at === 'chat' && isAssistant(dialog.peer))
     return (
       <Lazy

@@ -46,11 +46,13 @@ function back() {
   const at = route.value;
   const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // An open post knows from which list it is.
   if (up) return up.click();
-  if (at.at === 'tribes' && at.path[0]) return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
+  if (at.at === 'tribes' && at.path[0])
+    return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
   if (at.at === 'ask' && at.who) return navigate(toAsk());
   if (at.at === 'chat' && at.files) return navigate(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return navigate(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
-  if (!showsResults.value) addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
+  if (!showsResults.value)
+    addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
   navigate('#/');
 }

@@ -15,7 +15,11 @@ const address = 'ann@example.org';
 
 function withAccounts(testName, settings, body, { sendsMail = true } = {}) {
   browserTest(testName, async () => {
-    const [mail, corp, sms] = await Promise.all([sendsMail ? mailServer() : noMailServer, oidcProvider(), smsGateway()]);
+    const [mail, corp, sms] = await Promise.all([
+      sendsMail ? mailServer() : noMailServer,
+      oidcProvider(),
+      smsGateway(),
+    ]);
     const server = await Server.start(
       ...[
         'accounts=kith',

@@ -22,7 +22,9 @@ async function withModel(fixture, settings) {
     provider: 'Tern Labs',
     privacy: 'https://tern.example/privacy',
   };
-  fixture.server = await Server.start(...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`));
+  fixture.server = await Server.start(
+    ...Object.entries(about).map(([key, value]) => `assistants.sage.${key}=${value}`),
+  );
   const ann = await fixture.person('Ann', {
     reducedMotion: 'reduce',
     viewport: { width: 1440, height: 900 },
@@ -53,67 +55,70 @@ async function looks(fixture, person, name) {
   await fixture.screenshot(person, `assistant-${name}`);
 }
 
-browserTest('somebody agrees, lets an assistant read a chat, follows a source and reads the receipt', async (fixture) => {
-  const { model, ann, bob, cat, group, meet, line } = await withModel(fixture);
-  const { page } = ann;
-  await cat.call('Privacy.Set', { request_id: 'rule', act: 'SHOW_TO_ASSISTANT', audience: 'NOBODY' });
-  await opensTalk(ann);
-  await page.getByText('tern-14b').first().waitFor();
-  await button(ann, 'Agree and go on').waitFor();
-  assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
-  await looks(fixture, ann, 'consent');
-  await button(ann, 'Agree and go on').click();
-  await ann.field.waitFor();
-  await button(ann, 'Add a chat or a tribe').click();
-  await page.getByRole('radio', { name: 'Sunday paddle' }).check();
-  await looks(fixture, ann, 'grant');
-  await button(ann, 'Allow').click();
-  await page.getByRole('switch', { name: /^Sunday paddle/, checked: true }).waitFor();
-  await looks(fixture, ann, 'empty');
+browserTest(
+  'somebody agrees, lets an assistant read a chat, follows a source and reads the receipt',
+  async (fixture) => {
+    const { model, ann, bob, cat, group, meet, line } = await withModel(fixture);
+    const { page } = ann;
+    await cat.call('Privacy.Set', { request_id: 'rule', act: 'SHOW_TO_ASSISTANT', audience: 'NOBODY' });
+    await opensTalk(ann);
+    await page.getByText('tern-14b').first().waitFor();
+    await button(ann, 'Agree and go on').waitFor();
+    assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
+    await looks(fixture, ann, 'consent');
+    await button(ann, 'Agree and go on').click();
+    await ann.field.waitFor();
+    await button(ann, 'Add a chat or a tribe').click();
+    await page.getByRole('radio', { name: 'Sunday paddle' }).check();
+    await looks(fixture, ann, 'grant');
+    await button(ann, 'Allow').click();
+    await page.getByRole('switch', { name: /^Sunday paddle/, checked: true }).waitFor();
+    await looks(fixture, ann, 'empty');
 
-  await ann.writes('What did we decide for tomorrow?');
-  const answer = await model.asked();
-  assert.ok(!answer.shown.includes('4711'), 'the message of somebody who does not allow it has left');
-  const [first, second] = [answer.source('07:30'), answer.source('tow line')];
-  answer.ends(
-    `**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]\n\n| Who | Brings |\n| --- | --- |\n| You | the tow line |\n| Cat | tea, and a map of the islands |`,
-  );
-  const sources = ann.log.getByRole('list', { name: 'Sources' });
-  await button(ann, 'Stop').waitFor({ state: 'detached' });
-  await sources.getByText('can you bring the tow line?').waitFor();
-  await ann.log.getByRole('columnheader', { name: 'Brings' }).waitFor();
-  await ann.log.getByText('tides [99]').waitFor();
-  await ann.log.getByText('generated').waitFor();
-  await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();
-  await looks(fixture, ann, 'answer');
-  await button(ann, 'Receipt').click();
-  await page.getByRole('dialog').getByText('First names').waitFor();
-  await page.getByRole('dialog').getByText('Meet 07:30').waitFor();
-  await looks(fixture, ann, 'receipt');
-  await button(ann, 'Close').click();
+    await ann.writes('What did we decide for tomorrow?');
+    const answer = await model.asked();
+    assert.ok(!answer.shown.includes('4711'), 'the message of somebody who does not allow it has left');
+    const [first, second] = [answer.source('07:30'), answer.source('tow line')];
+    answer.ends(
+      `**You start at 07:30 from the Sha Ha slipway** [${first}], not at 08:00.\n\nTwo things are open:\n\n- **Bob** asks you to bring the tow line [${second}]\n- Nobody has looked at the tides [99]\n\n| Who | Brings |\n| --- | --- |\n| You | the tow line |\n| Cat | tea, and a map of the islands |`,
+    );
+    const sources = ann.log.getByRole('list', { name: 'Sources' });
+    await button(ann, 'Stop').waitFor({ state: 'detached' });
+    await sources.getByText('can you bring the tow line?').waitFor();
+    await ann.log.getByRole('columnheader', { name: 'Brings' }).waitFor();
+    await ann.log.getByText('tides [99]').waitFor();
+    await ann.log.getByText('generated').waitFor();
+    await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();
+    await looks(fixture, ann, 'answer');
+    await button(ann, 'Receipt').click();
+    await page.getByRole('dialog').getByText('First names').waitFor();
+    await page.getByRole('dialog').getByText('Meet 07:30').waitFor();
+    await looks(fixture, ann, 'receipt');
+    await button(ann, 'Close').click();
 
-  await bob.call('Messages.Revoke', { request_id: 'oops', conversation_id: group, seq: line });
-  await sources.getByText('This message is gone').waitFor();
-  await ann.log.getByRole('link', { name: `Source ${first}` }).click();
-  await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
-  await ann.sees('Meet 07:30 at the Sha Ha slipway.');
+    await bob.call('Messages.Revoke', { request_id: 'oops', conversation_id: group, seq: line });
+    await sources.getByText('This message is gone').waitFor();
+    await ann.log.getByRole('link', { name: `Source ${first}` }).click();
+    await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
+    await ann.sees('Meet 07:30 at the Sha Ha slipway.');
 
-  await until('COMPLETE', async () => (await ann.call('Assistants.Usage')).uses[0].use.ending); // The record is completed apart from the answer.
-  await page.evaluate(() => {
-    location.hash = '#/settings/assistants';
-  });
-  await page
-    .getByRole('list', { name: 'The record of your questions' })
-    .getByText(/tern-14b · 2 messages/)
-    .waitFor();
-  await looks(fixture, ann, 'record');
-  await page.getByRole('link', { name: 'Privacy', exact: true }).click();
-  await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
-  await opensTalk(ann);
-  await button(ann, 'Start afresh').click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Start afresh' }).click();
-  await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
-});
+    await until('COMPLETE', async () => (await ann.call('Assistants.Usage')).uses[0].use.ending); // The record is completed apart from the answer.
+    await page.evaluate(() => {
+      location.hash = '#/settings/assistants';
+    });
+    await page
+      .getByRole('list', { name: 'The record of your questions' })
+      .getByText(/tern-14b · 2 messages/)
+      .waitFor();
+    await looks(fixture, ann, 'record');
+    await page.getByRole('link', { name: 'Privacy', exact: true }).click();
+    await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
+    await opensTalk(ann);
+    await button(ann, 'Start afresh').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Start afresh' }).click();
+    await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
+  },
+);
 
 browserTest(
   'an answer grows through a cut and a reload, can be stopped, and goes when its grant is taken back',
@@ -211,37 +216,40 @@ browserTest(
   },
 );
 
-browserTest('on a phone, somebody tells an assistant their area, and their place stays in the browser', async (fixture) => {
-  const { model, ann } = await withModel(fixture, {
-    viewport: { width: 390, height: 780 },
-    permissions: ['geolocation'],
-    geolocation: { latitude: 69.649208, longitude: 18.955324 },
-  });
-  const { page } = ann;
-  const sent = [];
-  page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
-  await agrees(ann);
-  await page.reload();
-  await opensTalk(ann);
-  await page.getByRole('button', { name: /^It can read/ }).click();
-  await page.getByRole('switch', { name: /^Where you are/ }).click();
-  await page.getByRole('switch', { name: /^Where you are Until/ }).waitFor();
-  await button(ann, 'Close').click();
-  await ann.writes('Where can I swim?');
-  const answer = await model.asked();
-  assert.match(answer.shown, /69\.6/);
-  answer.ends('In the fjord');
-  await ann.sees('In the fjord');
-  assert.ok(
-    sent.some((frame) => frame.includes('"latitude":69.6,')),
-    'the area was not sent',
-  );
-  assert.deepEqual(
-    sent.filter((frame) => /69\.64|18\.95/.test(frame)),
-    [],
-    'the place has left the page',
-  );
-});
+browserTest(
+  'on a phone, somebody tells an assistant their area, and their place stays in the browser',
+  async (fixture) => {
+    const { model, ann } = await withModel(fixture, {
+      viewport: { width: 390, height: 780 },
+      permissions: ['geolocation'],
+      geolocation: { latitude: 69.649208, longitude: 18.955324 },
+    });
+    const { page } = ann;
+    const sent = [];
+    page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
+    await agrees(ann);
+    await page.reload();
+    await opensTalk(ann);
+    await page.getByRole('button', { name: /^It can read/ }).click();
+    await page.getByRole('switch', { name: /^Where you are/ }).click();
+    await page.getByRole('switch', { name: /^Where you are Until/ }).waitFor();
+    await button(ann, 'Close').click();
+    await ann.writes('Where can I swim?');
+    const answer = await model.asked();
+    assert.match(answer.shown, /69\.6/);
+    answer.ends('In the fjord');
+    await ann.sees('In the fjord');
+    assert.ok(
+      sent.some((frame) => frame.includes('"latitude":69.6,')),
+      'the area was not sent',
+    );
+    assert.deepEqual(
+      sent.filter((frame) => /69\.64|18\.95/.test(frame)),
+      [],
+      'the place has left the page',
+    );
+  },
+);
 
 browserTest(
   'a hostile answer runs nothing, fetches nothing and hides no address; a long one can be read to its end',

@@ -20,7 +20,9 @@ browserTest(
     fixture.server = await Server.town(clock);
     const all = [];
     for (const name of ['Ann', 'Bob', 'Cat'])
-      all.push(await fixture.visitor(name, { geolocation: quay, permissions: ['geolocation'], reducedMotion: 'reduce' }));
+      all.push(
+        await fixture.visitor(name, { geolocation: quay, permissions: ['geolocation'], reducedMotion: 'reduce' }),
+      );
     const [ann, bob, cat] = all;
     const presses = (p, name) => p.page.getByRole('button', { name }).first().click();
     const near = (p, name) => p.page.getByRole('list', { name: /^Within/ }).getByRole('button', { name });

@@ -11,7 +11,9 @@ browserTest(
   'somebody finds a tribe by a word and by its area, reads it in their feed, and chooses recommendations',
   async (fixture) => {
     const ann = await fixture.person('Ann', { permissions: ['geolocation'], geolocation: tromso });
-    const [bob, ...others] = await Promise.all(['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => fixture.apiUser(name)));
+    const [bob, ...others] = await Promise.all(
+      ['Bob', 'Cat', 'Dan', 'Eve', 'Fay'].map((name) => fixture.apiUser(name)),
+    );
     const { page } = ann;
     const founds = async (name, more) =>
       (await bob.call('Tribes.Create', { request_id: name, name, visibility: 'PUBLIC', tags: ['skiff'], ...more }))

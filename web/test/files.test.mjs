@@ -159,44 +159,49 @@ browserTest(
   },
 );
 
-browserTest('files: what is no image goes as a document, byte for byte, and its owner can delete it', async (fixture) => {
-  const { ann, bob, talk } = await fixture.chat();
-  ann.refusals = [400, 410];
-  const heic = { name: 'IMG_1.heic', mimeType: 'image/heic', buffer: Buffer.from('ftypheic') };
-  await attaches(ann, heic);
-  await sheet(ann).getByText('It goes as a document').waitFor();
-  await sends(ann);
-  assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), {
-    name: heic.name,
-    buffer: heic.buffer,
-  });
+browserTest(
+  'files: what is no image goes as a document, byte for byte, and its owner can delete it',
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    ann.refusals = [400, 410];
+    const heic = { name: 'IMG_1.heic', mimeType: 'image/heic', buffer: Buffer.from('ftypheic') };
+    await attaches(ann, heic);
+    await sheet(ann).getByText('It goes as a document').waitFor();
+    await sends(ann);
+    assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), {
+      name: heic.name,
+      buffer: heic.buffer,
+    });
 
-  const whole = await sampleImage('dawn');
-  const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
-  await attaches(ann, half);
-  await sends(ann);
-  await ann.log.getByText('this is not a whole image').waitFor();
-  await button(ann.log, 'Not sent. Try again').click();
-  await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
-  await ann.page
-    .locator('dialog', { hasText: 'the place where it was taken' })
-    .getByRole('button', { name: 'Send', exact: true })
-    .click();
-  await until(['IMG_1.heic', 'dawn.jpg'], async () => (await history(bob, talk)).map((e) => e.body.content.file.name));
+    const whole = await sampleImage('dawn');
+    const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
+    await attaches(ann, half);
+    await sends(ann);
+    await ann.log.getByText('this is not a whole image').waitFor();
+    await button(ann.log, 'Not sent. Try again').click();
+    await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
+    await ann.page
+      .locator('dialog', { hasText: 'the place where it was taken' })
+      .getByRole('button', { name: 'Send', exact: true })
+      .click();
+    await until(['IMG_1.heic', 'dawn.jpg'], async () =>
+      (await history(bob, talk)).map((e) => e.body.content.file.name),
+    );
 
-  await ann.page.evaluate(() => {
-    location.hash = '#/settings/storage';
-  });
-  await button(ann.page, 'Delete dawn.jpg').waitFor();
-  await ann.page.getByText('KiB of 10 GiB used').waitFor();
-  await hasNoBarrier(ann);
-  await button(ann.page, 'Delete dawn.jpg').click();
-  await button(sheet(ann), 'Delete').click();
-  await button(ann.page, 'Delete dawn.jpg').waitFor({ state: 'detached' });
-  await ann.page.goBack();
-  await button(ann.log, /^Download: dawn.jpg/).click();
-  await ann.sees('This file was deleted');
-});
+    await ann.page.evaluate(() => {
+      location.hash = '#/settings/storage';
+    });
+    await button(ann.page, 'Delete dawn.jpg').waitFor();
+    await ann.page.getByText('KiB of 10 GiB used').waitFor();
+    await hasNoBarrier(ann);
+    await button(ann.page, 'Delete dawn.jpg').click();
+    await button(sheet(ann), 'Delete').click();
+    await button(ann.page, 'Delete dawn.jpg').waitFor({ state: 'detached' });
+    await ann.page.goBack();
+    await button(ann.log, /^Download: dawn.jpg/).click();
+    await ann.sees('This file was deleted');
+  },
+);
 
 browserTest('files: a voice message is recorded and played, one at a time', async (fixture) => {
   const [ann, bob] = [await fixture.person('Ann', { permissions: ['microphone'] }), await fixture.person('Bob')];

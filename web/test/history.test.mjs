@@ -464,25 +464,28 @@ browserTest(
   },
 );
 
-browserTest('an old part in which all messages in sight have expired does not keep them without a network', async (fixture) => {
-  const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
-  const talk = await fixture.direct(ann, bob);
-  await bob.says(talk, 'for good');
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
-  await saysMany(bob, talk, 250);
-  const seq = await bob.says(talk, 'for a day');
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
-  await saysMany(bob, talk, 300);
-  await ann.says(talk, 'The end');
-  const other = await fixture.person('Ann');
-  await other.page.evaluate((to) => {
-    location.hash = to;
-  }, `#/c/${talk}/${seq}`);
-  await other.sees('for a day');
-  await other.goesOffline();
-  await other.page.clock.setSystemTime(Date.now() + 86_400_000);
-  await other.seesNoMore('for a day');
-});
+browserTest(
+  'an old part in which all messages in sight have expired does not keep them without a network',
+  async (fixture) => {
+    const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
+    const talk = await fixture.direct(ann, bob);
+    await bob.says(talk, 'for good');
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86_400 });
+    await saysMany(bob, talk, 250);
+    const seq = await bob.says(talk, 'for a day');
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+    await saysMany(bob, talk, 300);
+    await ann.says(talk, 'The end');
+    const other = await fixture.person('Ann');
+    await other.page.evaluate((to) => {
+      location.hash = to;
+    }, `#/c/${talk}/${seq}`);
+    await other.sees('for a day');
+    await other.goesOffline();
+    await other.page.clock.setSystemTime(Date.now() + 86_400_000);
+    await other.seesNoMore('for a day');
+  },
+);
 
 browserTest(
   'the reader keeps their place if the network goes again just after a long sync, and then loses what was deleted',

@@ -201,11 +201,14 @@ browserTest('no live location begins with a fix that is rough, or with none', as
   assert.deepEqual(await ann.call('Live.List', { conversation_id: talk }), {});
 });
 
-browserTest('a live location whose first point the server has dropped does not stay empty for a minute', async (fixture) => {
-  const { ann, bob, talk } = await two(fixture);
-  await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
-  await ann.locates('Close'); // The screen is loaded.
-  await ann.call('Live.Move', { conversation_id: talk }).catch(() => {}); // It is refused, and uses up the pace.
-  await ann.locates('Share my live location');
-  await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor(slowly);
-});
+browserTest(
+  'a live location whose first point the server has dropped does not stay empty for a minute',
+  async (fixture) => {
+    const { ann, bob, talk } = await two(fixture);
+    await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
+    await ann.locates('Close'); // The screen is loaded.
+    await ann.call('Live.Move', { conversation_id: talk }).catch(() => {}); // It is refused, and uses up the pace.
+    await ann.locates('Share my live location');
+    await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor(slowly);
+  },
+);

@@ -88,28 +88,31 @@ browserTest('without a network the page opens with what was read', async (fixtur
   await ann.page.getByRole('status').getByText('Offline.').waitFor();
 });
 
-browserTest('edits, read marks, reactions, typing and deletions reach the other person as they happen', async (fixture) => {
-  const ann = await fixture.person('Ann');
-  const bob = await fixture.person('Bob');
-  await fixture.direct(ann, bob);
-  await ann.opens('Bob');
-  await bob.opens('Ann');
+browserTest(
+  'edits, read marks, reactions, typing and deletions reach the other person as they happen',
+  async (fixture) => {
+    const ann = await fixture.person('Ann');
+    const bob = await fixture.person('Bob');
+    await fixture.direct(ann, bob);
+    await ann.opens('Bob');
+    await bob.opens('Ann');
 
-  await ann.writes('at sevn');
-  await bob.sees('at sevn');
-  await ann.log.getByText('read', { exact: true }).waitFor();
-  await ann.edits('at sevn', 'at seven');
-  await bob.sees('at seven');
-  await bob.reacts('❤️', 'at seven');
-  await ann.log.getByRole('button', { name: '❤️, 1' }).waitFor();
-  await Promise.all([
-    ann.field.pressSequentially('or at half past seven', { delay: 300 }), // The server tells it once in a few seconds.
-    bob.page.getByRole('status').getByText('Ann is typing').waitFor(),
-  ]);
-  await ann.revokes('at seven');
-  await bob.seesNoMore('at seven');
-  await bob.sees('Deleted message');
-});
+    await ann.writes('at sevn');
+    await bob.sees('at sevn');
+    await ann.log.getByText('read', { exact: true }).waitFor();
+    await ann.edits('at sevn', 'at seven');
+    await bob.sees('at seven');
+    await bob.reacts('❤️', 'at seven');
+    await ann.log.getByRole('button', { name: '❤️, 1' }).waitFor();
+    await Promise.all([
+      ann.field.pressSequentially('or at half past seven', { delay: 300 }), // The server tells it once in a few seconds.
+      bob.page.getByRole('status').getByText('Ann is typing').waitFor(),
+    ]);
+    await ann.revokes('at seven');
+    await bob.seesNoMore('at seven');
+    await bob.sees('Deleted message');
+  },
+);
 
 browserTest('a quote says what the message says now, and leads to it', async (fixture) => {
   const ann = await fixture.person('Ann');

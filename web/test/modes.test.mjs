@@ -29,24 +29,27 @@ browserTest('who is discreet in a chat shows nobody what they read, and sees it 
   await until(undefined, async () => (await bob.call('Dialogs.List')).dialogs[0].state.peer_read);
 });
 
-browserTest('nothing is forwarded or copied from a protected chat, and both people see that it is one', async (fixture) => {
-  const ann = await fixture.person('Ann');
-  const bob = await fixture.person('Bob');
-  const talk = await fixture.direct(ann, bob);
-  await bob.says(talk, 'a secret');
-  await ann.opens('Bob');
-  await ann.sees('a secret');
-  await about(bob, 'Ann');
-  await bob.page.getByRole('switch', { name: 'Protect messages' }).check();
-  await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor();
-  await ann.log.getByText('a secret').click({ button: 'right' });
-  await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
-  await until(0, () => ann.page.getByRole('menuitem', { name: /Forward|Copy/ }).count());
-  await ann.page.keyboard.press('Escape');
-  await bob.page.getByRole('switch', { name: 'Protect messages' }).uncheck();
-  await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor({ state: 'detached' });
-  await ann.chooses('Forward', 'a secret');
-});
+browserTest(
+  'nothing is forwarded or copied from a protected chat, and both people see that it is one',
+  async (fixture) => {
+    const ann = await fixture.person('Ann');
+    const bob = await fixture.person('Bob');
+    const talk = await fixture.direct(ann, bob);
+    await bob.says(talk, 'a secret');
+    await ann.opens('Bob');
+    await ann.sees('a secret');
+    await about(bob, 'Ann');
+    await bob.page.getByRole('switch', { name: 'Protect messages' }).check();
+    await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor();
+    await ann.log.getByText('a secret').click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
+    await until(0, () => ann.page.getByRole('menuitem', { name: /Forward|Copy/ }).count());
+    await ann.page.keyboard.press('Escape');
+    await bob.page.getByRole('switch', { name: 'Protect messages' }).uncheck();
+    await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor({ state: 'detached' });
+    await ann.chooses('Forward', 'a secret');
+  },
+);
 
 browserTest('a hidden chat is in no list and no search, and opens from the settings', async (fixture) => {
   const ann = await fixture.person('Ann');
@@ -219,30 +222,33 @@ browserTest('what was written under a timer is not sent without it, unless its a
   await until(2, async () => (await bob.dialog(talk)).state.unread);
 });
 
-browserTest('a timer is remembered without a network, and one that ends while somebody writes is noticed', async (fixture) => {
-  const { ann, bob, talk } = await fixture.chat();
-  const banner = ann.page.getByText('New messages delete themselves');
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
-  await until(true, async () => (await ann.storedData()).includes('86400'));
-  await ann.context.routeWebSocket(/websocket/, (socket) => {
-    // The server never says it again.
-    const server = socket.connectToServer();
-    socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
-  });
-  await ann.page.reload();
-  await banner.waitFor();
-  await ann.writes('This one goes');
-  await ann.log.getByText('deletes itself').waitFor({ state: 'attached' });
-  await ann.field.fill('My PIN is 1234');
-  await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
-  await banner.waitFor({ state: 'detached' });
-  await until(true, async () => (await ann.storedData()).includes('[0,86400]'));
-  await ann.field.press('Enter');
-  await ann.page.getByText('would stay longer').waitFor();
-  await fixture.screenshot(ann, 'timer-ended');
-  await ann.writes('Never mind');
-  await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
-});
+browserTest(
+  'a timer is remembered without a network, and one that ends while somebody writes is noticed',
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    const banner = ann.page.getByText('New messages delete themselves');
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
+    await until(true, async () => (await ann.storedData()).includes('86400'));
+    await ann.context.routeWebSocket(/websocket/, (socket) => {
+      // The server never says it again.
+      const server = socket.connectToServer();
+      socket.onMessage((sent) => server.send(sent.replace('Timers.AutoDelete', 'Timers.Nothing')));
+    });
+    await ann.page.reload();
+    await banner.waitFor();
+    await ann.writes('This one goes');
+    await ann.log.getByText('deletes itself').waitFor({ state: 'attached' });
+    await ann.field.fill('My PIN is 1234');
+    await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
+    await banner.waitFor({ state: 'detached' });
+    await until(true, async () => (await ann.storedData()).includes('[0,86400]'));
+    await ann.field.press('Enter');
+    await ann.page.getByText('would stay longer').waitFor();
+    await fixture.screenshot(ann, 'timer-ended');
+    await ann.writes('Never mind');
+    await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);
+  },
+);
 
 browserTest('a group says when somebody reads along whom one has blocked', async (fixture) => {
   const [ann, eve] = [await fixture.person('Ann'), await fixture.apiUser('Eve')];

@@ -168,79 +168,82 @@ browserTest(
   },
 );
 
-browserTest('nearby: at a private place one is hidden and cannot be shown, and only the browser knows it', async (fixture) => {
-  const [home, neighbour, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
-  const ann = await visitor(fixture, 'Ann', home);
-  const marks = async (count) => {
+browserTest(
+  'nearby: at a private place one is hidden and cannot be shown, and only the browser knows it',
+  async (fixture) => {
+    const [home, neighbour, work] = [at(47.497912, 19.040235), at(47.499123, 19.040235), at(47.514567, 19.077123)]; // In Budapest.
+    const ann = await visitor(fixture, 'Ann', home);
+    const marks = async (count) => {
+      await ann.presses('Private places');
+      await ann.presses('Never show me here');
+      await ann.finds('is private now');
+      assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
+      await ann.presses('Close');
+      await ann.finds(`${count} in this browser`);
+    };
+    await ann.context.addInitScript({ path: axe });
+    await ann.page.reload();
+    await marks(1);
+    await marks(1);
+    await ann.page.evaluate(() => {
+      location.hash = '#/settings/storage';
+    }); // Neither this deletes it, nor that there is no consent yet.
+    await ann.presses('Delete');
+    await Promise.all([
+      ann.page.waitForEvent('load'),
+      ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click(),
+    ]);
+    await ann.page.evaluate(() => {
+      location.hash = '#/nearby';
+    });
+    await ann.presses('Show me for 3 hours');
+    await ann.presses('Agree and show me');
+    await ann.finds('one of your private places');
+    assert.deepEqual(ann.asked('Nearby.Show'), []);
+
+    await ann.context.setGeolocation(work);
+    await ann.presses('Show me for 3 hours');
+    await ann.finds('never on a map');
+    await ann.page.getByRole('link', { name: 'Chats' }).click();
+    await ann.context.setGeolocation(neighbour);
+    let passed = 0;
+    await until(false, async () => {
+      // Not at each look, or the clock of the page would run days ahead while it waits.
+      if (Date.now() - passed > 5000) {
+        passed = Date.now();
+        await ann.passes(15);
+      }
+      return isShown(ann);
+    });
+    await ann.finds('one of your private places');
+
+    await ann.page.locator('[href="#/nearby"]').click();
+    await ann.context.setGeolocation(work);
+    await ann.presses('Show me for 3 hours');
+    await ann.finds('never on a map');
+    await marks(2);
+    await until(false, () => isShown(ann));
+    assert.deepEqual(ann.asked('Nearby.Move'), []);
+    assert.deepEqual(
+      ann.sent.filter(
+        (s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(neighbour)),
+      ),
+      [],
+    );
+
     await ann.presses('Private places');
-    await ann.presses('Never show me here');
-    await ann.finds('is private now');
-    assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
+    await ann.presses('Delete place 2');
     await ann.presses('Close');
-    await ann.finds(`${count} in this browser`);
-  };
-  await ann.context.addInitScript({ path: axe });
-  await ann.page.reload();
-  await marks(1);
-  await marks(1);
-  await ann.page.evaluate(() => {
-    location.hash = '#/settings/storage';
-  }); // Neither this deletes it, nor that there is no consent yet.
-  await ann.presses('Delete');
-  await Promise.all([
-    ann.page.waitForEvent('load'),
-    ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click(),
-  ]);
-  await ann.page.evaluate(() => {
-    location.hash = '#/nearby';
-  });
-  await ann.presses('Show me for 3 hours');
-  await ann.presses('Agree and show me');
-  await ann.finds('one of your private places');
-  assert.deepEqual(ann.asked('Nearby.Show'), []);
-
-  await ann.context.setGeolocation(work);
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('never on a map');
-  await ann.page.getByRole('link', { name: 'Chats' }).click();
-  await ann.context.setGeolocation(neighbour);
-  let passed = 0;
-  await until(false, async () => {
-    // Not at each look, or the clock of the page would run days ahead while it waits.
-    if (Date.now() - passed > 5000) {
-      passed = Date.now();
-      await ann.passes(15);
-    }
-    return isShown(ann);
-  });
-  await ann.finds('one of your private places');
-
-  await ann.page.locator('[href="#/nearby"]').click();
-  await ann.context.setGeolocation(work);
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('never on a map');
-  await marks(2);
-  await until(false, () => isShown(ann));
-  assert.deepEqual(ann.asked('Nearby.Move'), []);
-  assert.deepEqual(
-    ann.sent.filter(
-      (s) => /47[.,][45]|19[.,]0[47]/.test(s) || s.includes(cellOf(home)) || s.includes(cellOf(neighbour)),
-    ),
-    [],
-  );
-
-  await ann.presses('Private places');
-  await ann.presses('Delete place 2');
-  await ann.presses('Close');
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('never on a map');
-  assert.match(await ann.remembered(), /47\.497912/);
-  await ann.page.goto('about:blank');
-  await ann.call('Consents.Withdraw', { purpose: 'nearby' }); // While the page is closed.
-  await ann.page.goto(`${ann.link.url}/#/nearby`);
-  await ann.finds('Never be shown at home');
-  assert.equal(await ann.remembered(), undefined);
-});
+    await ann.presses('Show me for 3 hours');
+    await ann.finds('never on a map');
+    assert.match(await ann.remembered(), /47\.497912/);
+    await ann.page.goto('about:blank');
+    await ann.call('Consents.Withdraw', { purpose: 'nearby' }); // While the page is closed.
+    await ann.page.goto(`${ann.link.url}/#/nearby`);
+    await ann.finds('Never be shown at home');
+    assert.equal(await ann.remembered(), undefined);
+  },
+);
 
 browserTest('nearby: a move is told although an old answer about being shown came last', async (fixture) => {
   const [home, work] = [at(60.169857, 24.938379), at(60.205123, 24.962456)]; // In Helsinki.
@@ -390,139 +393,146 @@ browserTest('nearby: a long list comes in pages, and the rule in the privacy set
   await ann.finds('Nobody is shown nearby');
 });
 
-browserTest('nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins', async (fixture) => {
-  const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
-  const [ann, bob, cat] = [
-    await visitor(fixture, 'Ann', park),
-    await visitor(fixture, 'Bob', home),
-    await fixture.apiUser('Cat'),
-  ];
-  const { conversation_id: news } = await cat.call('Channels.Create', {
-    request_id: 'news',
-    name: 'Ferry news',
-    public: true,
-  });
-  await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
-  const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
-  await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
-  await ann.finds('Only for a chat that anybody may join');
-  await ann.says(conversation_id, 'the key is under the mat');
-  await ann.call('Groups.Change', { conversation_id, join_rule: 'OPEN' });
-  await ann.presses('Place on the map');
-  await ann.finds('Older messages will be hidden from new people');
-  await ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).fill('the park');
-  await ann.presses('Put on the map');
-  await ann.finds('Enter two numbers');
-  await ann.presses('Use my position');
-  await until('59.91712, 10.72746', () =>
-    ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue(),
-  );
-  await ann.presses('Put on the map');
-  await ann.finds('All adults can find this chat at 59.91712, 10.72746');
+browserTest(
+  'nearby: an admin puts a group on the map, and somebody who stays hidden finds it and joins',
+  async (fixture) => {
+    const [park, home] = [at(59.917123, 10.727456), at(59.913789, 10.752345)]; // In Oslo.
+    const [ann, bob, cat] = [
+      await visitor(fixture, 'Ann', park),
+      await visitor(fixture, 'Bob', home),
+      await fixture.apiUser('Cat'),
+    ];
+    const { conversation_id: news } = await cat.call('Channels.Create', {
+      request_id: 'news',
+      name: 'Ferry news',
+      public: true,
+    });
+    await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
+    const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
+    await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
+    await ann.finds('Only for a chat that anybody may join');
+    await ann.says(conversation_id, 'the key is under the mat');
+    await ann.call('Groups.Change', { conversation_id, join_rule: 'OPEN' });
+    await ann.presses('Place on the map');
+    await ann.finds('Older messages will be hidden from new people');
+    await ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).fill('the park');
+    await ann.presses('Put on the map');
+    await ann.finds('Enter two numbers');
+    await ann.presses('Use my position');
+    await until('59.91712, 10.72746', () =>
+      ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue(),
+    );
+    await ann.presses('Put on the map');
+    await ann.finds('All adults can find this chat at 59.91712, 10.72746');
 
-  await bob.context.addInitScript({ path: axe });
-  await bob.page.getByRole('link', { name: 'Places' }).click();
-  await bob.page.reload();
-  await bob.presses('Find places near me');
-  const listed = bob.page.getByRole('list', { name: 'Places' }).getByRole('link');
-  const lines = async () => (await listed.allInnerTexts()).map((text) => text.split('\n').slice(-2).join(': '));
-  await until(['Chess in the park: 1 km · 1 member', 'Ferry news: 9 km · 1 subscriber'], lines);
-  assert.deepEqual(await bob.page.evaluate(accessibilityViolations), []);
-  await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
-  await bob.presses('Join');
-  await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
-  const warning = 'This group is on the map: strangers can find it and join';
-  await bob.finds(warning);
-  assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
-  await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);
-  await bob.finds('All adults can find this chat at');
-  assert.equal(await bob.page.getByRole('button', { name: 'Place on the map' }).count(), 0);
+    await bob.context.addInitScript({ path: axe });
+    await bob.page.getByRole('link', { name: 'Places' }).click();
+    await bob.page.reload();
+    await bob.presses('Find places near me');
+    const listed = bob.page.getByRole('list', { name: 'Places' }).getByRole('link');
+    const lines = async () => (await listed.allInnerTexts()).map((text) => text.split('\n').slice(-2).join(': '));
+    await until(['Chess in the park: 1 km · 1 member', 'Ferry news: 9 km · 1 subscriber'], lines);
+    assert.deepEqual(await bob.page.evaluate(accessibilityViolations), []);
+    await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
+    await bob.presses('Join');
+    await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
+    const warning = 'This group is on the map: strangers can find it and join';
+    await bob.finds(warning);
+    assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
+    await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);
+    await bob.finds('All adults can find this chat at');
+    assert.equal(await bob.page.getByRole('button', { name: 'Place on the map' }).count(), 0);
 
-  await ann.presses('Place on the map');
-  await ann.presses('Take off the map');
-  await until(0, () => bob.page.getByText('All adults can find this chat').count());
-  await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}`);
-  await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
-  await until(0, () => bob.page.getByText(warning).count());
-  await ann.call('Places.Put', { conversation_id, latitude: 59.9, longitude: 10.7 });
-  await bob.finds(warning);
-  await ann.call('Groups.Change', { conversation_id, history_hidden: false });
-  await until(0, () => bob.page.getByText(warning).count());
-  const districts = () => Promise.all(bob.asked('Places.Around').map((request) => cat.call('Places.Around', request)));
-  await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park')); // They hear of it a moment later, and the page asks once.
-  await bob.page.goto(`${bob.link.url}/#/nearby/places`);
-  await until(['Ferry news: 9 km · 1 subscriber'], lines);
+    await ann.presses('Place on the map');
+    await ann.presses('Take off the map');
+    await until(0, () => bob.page.getByText('All adults can find this chat').count());
+    await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}`);
+    await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
+    await until(0, () => bob.page.getByText(warning).count());
+    await ann.call('Places.Put', { conversation_id, latitude: 59.9, longitude: 10.7 });
+    await bob.finds(warning);
+    await ann.call('Groups.Change', { conversation_id, history_hidden: false });
+    await until(0, () => bob.page.getByText(warning).count());
+    const districts = () =>
+      Promise.all(bob.asked('Places.Around').map((request) => cat.call('Places.Around', request)));
+    await until(false, async () => JSON.stringify(await districts()).includes('Chess in the park')); // They hear of it a moment later, and the page asks once.
+    await bob.page.goto(`${bob.link.url}/#/nearby/places`);
+    await until(['Ferry news: 9 km · 1 subscriber'], lines);
 
-  const { conversation_id: tribe } = await cat.call('Tribes.Create', {
-    request_id: 'rain',
-    name: 'Rain Walkers',
-    visibility: 'PUBLIC',
-    home: latLngToCell(60.39, 5.32, 6),
-  });
-  const day = new Date(Date.now() + 9 * 86_400_000).toISOString().slice(0, 10);
-  await cat.call('Meetups.Create', {
-    conversation_id: tribe,
-    request_id: 'walk',
-    title: 'Wet walk',
-    starts: `${day}T10:00`,
-    ends: `${day}T12:00`,
-    zone: 'UTC',
-    readers: { kind: 'PUBLIC' },
-  });
-  await until(2, () =>
-    cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String),
-  ); // The page asks once.
-  await bob.presses('Look somewhere else');
-  await bob.page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('bergen');
-  await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
-  await until(['Rain Walkers', 'Wet walk'], () => listed.locator('b').allInnerTexts());
-  await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
-  await fixture.screenshot(bob, 'nearby-tribes');
-  assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
-  assert.deepEqual(
-    bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))),
-    [],
-  );
-});
+    const { conversation_id: tribe } = await cat.call('Tribes.Create', {
+      request_id: 'rain',
+      name: 'Rain Walkers',
+      visibility: 'PUBLIC',
+      home: latLngToCell(60.39, 5.32, 6),
+    });
+    const day = new Date(Date.now() + 9 * 86_400_000).toISOString().slice(0, 10);
+    await cat.call('Meetups.Create', {
+      conversation_id: tribe,
+      request_id: 'walk',
+      title: 'Wet walk',
+      starts: `${day}T10:00`,
+      ends: `${day}T12:00`,
+      zone: 'UTC',
+      readers: { kind: 'PUBLIC' },
+    });
+    await until(2, () =>
+      cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String),
+    ); // The page asks once.
+    await bob.presses('Look somewhere else');
+    await bob.page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('bergen');
+    await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
+    await until(['Rain Walkers', 'Wet walk'], () => listed.locator('b').allInnerTexts());
+    await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
+    await fixture.screenshot(bob, 'nearby-tribes');
+    assert.deepEqual([await isShown(bob), await bob.remembered(), bob.asked('Consents.Give')], [false, undefined, []]);
+    assert.deepEqual(
+      bob.sent.filter((s) => /59[.,]91|10[.,]75|latitude/.test(s) || s.includes(cellOf(home))),
+      [],
+    );
+  },
+);
 
-browserTest('nearby: who shares interests comes first and the card says why, until matching is off', async (fixture) => {
-  const [square, suburb] = [at(50.0875, 14.4213), at(50.0755, 14.4578)]; // In Prague.
-  const ann = await visitor(fixture, 'Ann', square);
-  await stands(await fixture.apiUser('Bob'), square);
-  const cat = await stands(await fixture.apiUser('Cat'), suburb);
-  await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
-  await cat.call('Interests.Set', { tags: ['chess', 'knitting', 'night walks'] });
-  await ann.context.addInitScript({ path: axe });
-  await ann.page.reload();
-  await ann.showsUp();
-  await lists(ann, 5, ['Cat']);
-  await ann.presses('Your interests');
-  await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#tea #Chess; Night  Walks, jazz');
-  await ann.presses('Agree and save');
-  const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
-  await until(['Cat / Within 5 km / You both like: chess, night walks'], async () =>
-    (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')),
-  );
-  await lists(ann, 2, ['Bob']);
-  await lists(ann, 5, []);
+browserTest(
+  'nearby: who shares interests comes first and the card says why, until matching is off',
+  async (fixture) => {
+    const [square, suburb] = [at(50.0875, 14.4213), at(50.0755, 14.4578)]; // In Prague.
+    const ann = await visitor(fixture, 'Ann', square);
+    await stands(await fixture.apiUser('Bob'), square);
+    const cat = await stands(await fixture.apiUser('Cat'), suburb);
+    await cat.call('Consents.Give', { purpose: 'interests', version: 1 });
+    await cat.call('Interests.Set', { tags: ['chess', 'knitting', 'night walks'] });
+    await ann.context.addInitScript({ path: axe });
+    await ann.page.reload();
+    await ann.showsUp();
+    await lists(ann, 5, ['Cat']);
+    await ann.presses('Your interests');
+    await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#tea #Chess; Night  Walks, jazz');
+    await ann.presses('Agree and save');
+    const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
+    await until(['Cat / Within 5 km / You both like: chess, night walks'], async () =>
+      (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')),
+    );
+    await lists(ann, 2, ['Bob']);
+    await lists(ann, 5, []);
 
-  await ann.presses('Your interests');
-  await ann.presses('Remove chess');
-  await ann.call('Interests.Set', { tags: ['chess', 'night walks', 'knitting'] }); // On another device.
-  await ann.page.getByRole('button', { name: 'Remove knitting' }).waitFor();
-  assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
-  await ann.presses('Save');
-  await ann.finds('You both like: night walks, knitting');
-  await ann.presses('Your interests');
-  await ann.page.getByRole('switch', { name: 'Match by interests' }).uncheck();
-  await ann.presses('Close');
-  await lists(ann, 5, ['Cat']);
-  await until([], async () => (await cat.call('Nearby.Find')).people.filter((p) => p.shared));
+    await ann.presses('Your interests');
+    await ann.presses('Remove chess');
+    await ann.call('Interests.Set', { tags: ['chess', 'night walks', 'knitting'] }); // On another device.
+    await ann.page.getByRole('button', { name: 'Remove knitting' }).waitFor();
+    assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
+    await ann.presses('Save');
+    await ann.finds('You both like: night walks, knitting');
+    await ann.presses('Your interests');
+    await ann.page.getByRole('switch', { name: 'Match by interests' }).uncheck();
+    await ann.presses('Close');
+    await lists(ann, 5, ['Cat']);
+    await until([], async () => (await cat.call('Nearby.Find')).people.filter((p) => p.shared));
 
-  await ann.page.goto(`${ann.link.url}/#/settings/terms`);
-  await ann.page.getByRole('switch', { name: 'Your interests, for people nearby' }).uncheck();
-  await until(undefined, async () => (await ann.call('Interests.Get')).tags);
-});
+    await ann.page.goto(`${ann.link.url}/#/settings/terms`);
+    await ann.page.getByRole('switch', { name: 'Your interests, for people nearby' }).uncheck();
+    await until(undefined, async () => (await ann.call('Interests.Get')).tags);
+  },
+);
 
 for (const [view, [town, settings]] of Object.entries({
   'light, wide, in English': [warsaw, { colorScheme: 'light' }],
@@ -549,7 +559,10 @@ for (const [view, [town, settings]] of Object.entries({
       return page.getByRole('button', { name: 'Bob' }).count();
     });
     await page.getByRole('img', { name: /1 (km|км)/ }).waitFor();
-    assert.deepEqual({ hidden, consent, shown: await page.evaluate(accessibilityViolations) }, { hidden: [], consent: [], shown: [] });
+    assert.deepEqual(
+      { hidden, consent, shown: await page.evaluate(accessibilityViolations) },
+      { hidden: [], consent: [], shown: [] },
+    );
     assert.ok(
       (await page.getByRole('main').boundingBox()).width > 0.9 * page.viewportSize().width,
       'the screen does not fill the window',

@@ -157,106 +157,109 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
   }
 });
 
-browserTest('where the law wants it, people say how old they are, accept the terms, and children need an adult', async () => {
-  const server = await Server.start(
-    ...['ask_age=true', 'min_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
-  );
-  const pages = [];
-  const born = async (id, years) => {
-    const page = await shared.browser.newPage({ locale: 'en' });
-    pages.push(page);
-    await page.goto(`http://127.0.0.1:${server.port}/#token=${server.token(id, id)}`);
-    await page.getByLabel('Date of birth').fill(`${new Date().getFullYear() - years}-01-01`);
-    await page.getByRole('button', { name: 'Continue' }).click();
-    return page;
-  };
-  const begun = (page) => page.getByRole('heading', { name: 'No chats yet' }).waitFor();
-  try {
-    await (await born('baby', 5)).getByRole('heading', { name: 'You are too young for this server' }).waitFor();
-    const [ann, kid] = [await born('ann', 40), await born('kid', 12)];
-    for (const page of [ann, kid]) {
-      await page.getByRole('heading', { name: 'What is stored' }).waitFor();
-      await page.getByRole('button', { name: 'Delete account' }).waitFor(); // For whoever does not agree.
-      await page.getByRole('button', { name: 'Accept' }).click();
-    }
-    await begun(ann);
-    const shownToAStranger = await kid.locator('.code').innerText();
-    await kid.getByRole('button', { name: 'Replace this code' }).click();
-    await kid.getByText(shownToAStranger).waitFor({ state: 'detached' });
-    const code = await kid.locator('.code').innerText();
-    await kid.reload();
-    await kid.getByText(code).waitFor();
-    await ann.getByRole('link', { name: 'Settings' }).click();
-    await ann.getByRole('link', { name: 'Privacy' }).click();
-    await ann.getByRole('button', { name: 'Allow a child to use Kith' }).click();
-    await ann.getByRole('textbox', { name: 'Code' }).fill(code);
-    await ann.keyboard.press('Enter');
-    await ann.getByText('This code is from kid.').waitFor();
-    const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
-    await contacts.check();
-    assert.equal(
-      await ann.getByRole('dialog').getByRole('switch').count(),
-      3,
-      'a guardian cannot allow people nearby, and this server has no assistants',
+browserTest(
+  'where the law wants it, people say how old they are, accept the terms, and children need an adult',
+  async () => {
+    const server = await Server.start(
+      ...['ask_age=true', 'min_age=10', 'guardian_age=14', 'accept_terms=true'].map((s) => `tenants.demo.policy.${s}`),
     );
-    await ann.getByRole('button', { name: 'Allow', exact: true }).click();
-    await ann.getByRole('button', { name: 'Take back' }).waitFor();
-    const allowed = async () =>
-      (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
-    assert.deepEqual(await allowed(), ['contacts']);
-    await contacts.uncheck();
-    await until([], allowed);
-    await kid.getByRole('button', { name: 'They have allowed it' }).click();
-    await begun(kid);
-    await kid.evaluate(() => {
-      location.hash = '#/settings/privacy';
-    });
-    await kid.getByRole('button', { name: 'Your guardian' }).click();
-    await kid.getByRole('button', { name: 'Ask another adult' }).click();
-    const dad = server.token('dad', 'his');
-    await server.call(dad, 'Ages.Declare', { birth_date: '1980-01-01' });
-    await server.call(dad, 'Terms.Accept', { version: 1 });
-    const other = await kid.locator('dialog .code').innerText();
-    await Fixture.prototype.screenshot({ page: kid }, 'guardian');
-    await server.call(dad, 'Guardians.Accept', { code: other });
-    await kid.getByRole('dialog').getByText('dad').waitFor();
-    await kid.getByRole('button', { name: 'Close' }).last().click();
-    for (const [place, there] of [
-      ['nearby', 'No chats yet'],
-      ['settings/privacy', 'Phone number'],
-      ['settings/terms', 'Your phone’s contacts'],
-    ]) {
-      await kid.evaluate((to) => {
-        location.hash = `#/${to}`;
-      }, place);
-      await kid.getByText(there).first().waitFor();
-      assert.equal(await kid.getByText(/^Nearby|^Your area/).count(), 0, `${place} offers people nearby to a child`);
-    }
+    const pages = [];
+    const born = async (id, years) => {
+      const page = await shared.browser.newPage({ locale: 'en' });
+      pages.push(page);
+      await page.goto(`http://127.0.0.1:${server.port}/#token=${server.token(id, id)}`);
+      await page.getByLabel('Date of birth').fill(`${new Date().getFullYear() - years}-01-01`);
+      await page.getByRole('button', { name: 'Continue' }).click();
+      return page;
+    };
+    const begun = (page) => page.getByRole('heading', { name: 'No chats yet' }).waitFor();
+    try {
+      await (await born('baby', 5)).getByRole('heading', { name: 'You are too young for this server' }).waitFor();
+      const [ann, kid] = [await born('ann', 40), await born('kid', 12)];
+      for (const page of [ann, kid]) {
+        await page.getByRole('heading', { name: 'What is stored' }).waitFor();
+        await page.getByRole('button', { name: 'Delete account' }).waitFor(); // For whoever does not agree.
+        await page.getByRole('button', { name: 'Accept' }).click();
+      }
+      await begun(ann);
+      const shownToAStranger = await kid.locator('.code').innerText();
+      await kid.getByRole('button', { name: 'Replace this code' }).click();
+      await kid.getByText(shownToAStranger).waitFor({ state: 'detached' });
+      const code = await kid.locator('.code').innerText();
+      await kid.reload();
+      await kid.getByText(code).waitFor();
+      await ann.getByRole('link', { name: 'Settings' }).click();
+      await ann.getByRole('link', { name: 'Privacy' }).click();
+      await ann.getByRole('button', { name: 'Allow a child to use Kith' }).click();
+      await ann.getByRole('textbox', { name: 'Code' }).fill(code);
+      await ann.keyboard.press('Enter');
+      await ann.getByText('This code is from kid.').waitFor();
+      const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
+      await contacts.check();
+      assert.equal(
+        await ann.getByRole('dialog').getByRole('switch').count(),
+        3,
+        'a guardian cannot allow people nearby, and this server has no assistants',
+      );
+      await ann.getByRole('button', { name: 'Allow', exact: true }).click();
+      await ann.getByRole('button', { name: 'Take back' }).waitFor();
+      const allowed = async () =>
+        (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
+      assert.deepEqual(await allowed(), ['contacts']);
+      await contacts.uncheck();
+      await until([], allowed);
+      await kid.getByRole('button', { name: 'They have allowed it' }).click();
+      await begun(kid);
+      await kid.evaluate(() => {
+        location.hash = '#/settings/privacy';
+      });
+      await kid.getByRole('button', { name: 'Your guardian' }).click();
+      await kid.getByRole('button', { name: 'Ask another adult' }).click();
+      const dad = server.token('dad', 'his');
+      await server.call(dad, 'Ages.Declare', { birth_date: '1980-01-01' });
+      await server.call(dad, 'Terms.Accept', { version: 1 });
+      const other = await kid.locator('dialog .code').innerText();
+      await Fixture.prototype.screenshot({ page: kid }, 'guardian');
+      await server.call(dad, 'Guardians.Accept', { code: other });
+      await kid.getByRole('dialog').getByText('dad').waitFor();
+      await kid.getByRole('button', { name: 'Close' }).last().click();
+      for (const [place, there] of [
+        ['nearby', 'No chats yet'],
+        ['settings/privacy', 'Phone number'],
+        ['settings/terms', 'Your phone’s contacts'],
+      ]) {
+        await kid.evaluate((to) => {
+          location.hash = `#/${to}`;
+        }, place);
+        await kid.getByText(there).first().waitFor();
+        assert.equal(await kid.getByText(/^Nearby|^Your area/).count(), 0, `${place} offers people nearby to a child`);
+      }
 
-    await ann.keyboard.press('Escape');
-    await ann.evaluate(() => {
-      location.hash = '#/settings/terms';
-    });
-    for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Your phone’s contacts' })[turn]();
-    await until(
-      2,
-      async () =>
-        (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries
-          ?.length,
-    );
-    await ann.getByRole('button', { name: 'What you have agreed to' }).click();
-    await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () =>
-      ann
-        .getByRole('dialog')
-        .getByRole('listitem')
-        .getByText(/Agreed|Withdrawn/)
-        .allInnerTexts(),
-    );
-  } finally {
-    await Promise.all(pages.map((page) => page.close()));
-    await server.stop();
-  }
-});
+      await ann.keyboard.press('Escape');
+      await ann.evaluate(() => {
+        location.hash = '#/settings/terms';
+      });
+      for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Your phone’s contacts' })[turn]();
+      await until(
+        2,
+        async () =>
+          (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries
+            ?.length,
+      );
+      await ann.getByRole('button', { name: 'What you have agreed to' }).click();
+      await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () =>
+        ann
+          .getByRole('dialog')
+          .getByRole('listitem')
+          .getByText(/Agreed|Withdrawn/)
+          .allInnerTexts(),
+      );
+    } finally {
+      await Promise.all(pages.map((page) => page.close()));
+      await server.stop();
+    }
+  },
+);
 
 /** knows opens somebody's page among the people whom the person knows. */
 async function knows(person, other) {
@@ -264,26 +267,29 @@ async function knows(person, other) {
   await person.page.getByRole('region', { name: 'People' }).getByRole('link', { name: other }).click();
 }
 
-browserTest('the name that somebody gives a person is everywhere on their own screen, and on no other', async (fixture) => {
-  const ann = await fixture.person('Ann');
-  const bob = await fixture.person('Bob');
-  const group = await fixture.group('Sunday paddle', ann, bob);
-  await fixture.direct(ann, bob);
-  await bob.says(group, 'ready');
-  await ann.row(/^Bob/).waitFor();
-  await knows(ann, 'Bob');
-  await ann.page.getByRole('button', { name: 'Save to contacts' }).click();
-  await ann.page.getByRole('textbox', { name: 'First name' }).fill('Uncle Robert');
-  await ann.page.keyboard.press('Enter');
-  await ann.page.getByRole('heading', { name: 'Uncle Robert', level: 1 }).waitFor();
-  await ann.page.getByText('calls themselves Bob').waitFor();
-  await ann.page.getByRole('link', { name: 'Chats' }).click();
-  await ann.row(/^Uncle Robert/).waitFor();
-  await ann.row('Sunday paddle').getByText('Uncle:').waitFor();
-  await ann.opens('Sunday paddle');
-  await ann.log.getByRole('button', { name: 'Profile of Uncle Robert' }).waitFor();
-  assert.ok(!(await bob.page.locator('body').innerText()).includes('Robert'));
-});
+browserTest(
+  'the name that somebody gives a person is everywhere on their own screen, and on no other',
+  async (fixture) => {
+    const ann = await fixture.person('Ann');
+    const bob = await fixture.person('Bob');
+    const group = await fixture.group('Sunday paddle', ann, bob);
+    await fixture.direct(ann, bob);
+    await bob.says(group, 'ready');
+    await ann.row(/^Bob/).waitFor();
+    await knows(ann, 'Bob');
+    await ann.page.getByRole('button', { name: 'Save to contacts' }).click();
+    await ann.page.getByRole('textbox', { name: 'First name' }).fill('Uncle Robert');
+    await ann.page.keyboard.press('Enter');
+    await ann.page.getByRole('heading', { name: 'Uncle Robert', level: 1 }).waitFor();
+    await ann.page.getByText('calls themselves Bob').waitFor();
+    await ann.page.getByRole('link', { name: 'Chats' }).click();
+    await ann.row(/^Uncle Robert/).waitFor();
+    await ann.row('Sunday paddle').getByText('Uncle:').waitFor();
+    await ann.opens('Sunday paddle');
+    await ann.log.getByRole('button', { name: 'Profile of Uncle Robert' }).waitFor();
+    assert.ok(!(await bob.page.locator('body').innerText()).includes('Robert'));
+  },
+);
 
 browserTest('two people become friends: one asks a question, the other answers it', async (fixture) => {
   const ann = await fixture.person('Ann');

@@ -32,33 +32,36 @@ browserTest(
   },
 );
 
-browserTest('notifications show only what is allowed, outlast a new address, and end with signing out', async (fixture) => {
-  const { ann, bob, talk, pushes } = await notified(fixture);
-  await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
-  await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
-  const chosen = async () => {
-    const { preview, muted_types } = (await ann.call('Push.Get')).settings;
-    return { preview, muted_types };
-  };
-  await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
+browserTest(
+  'notifications show only what is allowed, outlast a new address, and end with signing out',
+  async (fixture) => {
+    const { ann, bob, talk, pushes } = await notified(fixture);
+    await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
+    await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
+    const chosen = async () => {
+      const { preview, muted_types } = (await ann.call('Push.Get')).settings;
+      return { preview, muted_types };
+    };
+    await until({ preview: 'SENDER', muted_types: ['CHANNEL'] }, chosen);
 
-  await ann.closesPage();
-  pushes.subscription = undefined; // Browsers end them when they like.
-  await asBrowser(ann, 'Push.Unregister');
-  await ann.opensApp();
-  await until('WEB_PUSH', async () => (await asBrowser(ann, 'Push.Get')).registered);
-  await closesTab(ann);
-  await bob.says(talk, 'A secret');
-  await until(['Bob: New message'], () => pushes.shown());
+    await ann.closesPage();
+    pushes.subscription = undefined; // Browsers end them when they like.
+    await asBrowser(ann, 'Push.Unregister');
+    await ann.opensApp();
+    await until('WEB_PUSH', async () => (await asBrowser(ann, 'Push.Get')).registered);
+    await closesTab(ann);
+    await bob.says(talk, 'A secret');
+    await until(['Bob: New message'], () => pushes.shown());
 
-  await ann.opensApp();
-  await ann.page.getByRole('link', { name: 'Settings' }).click();
-  await ann.page.getByRole('button', { name: 'Sign out' }).click();
-  await ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
-  await ann.page.getByRole('button', { name: 'Continue' }).waitFor();
-  assert.equal(pushes.subscription, undefined);
-  await until([], () => pushes.shown());
-});
+    await ann.opensApp();
+    await ann.page.getByRole('link', { name: 'Settings' }).click();
+    await ann.page.getByRole('button', { name: 'Sign out' }).click();
+    await ann.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
+    await ann.page.getByRole('button', { name: 'Continue' }).waitFor();
+    assert.equal(pushes.subscription, undefined);
+    await until([], () => pushes.shown());
+  },
+);
 
 browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
   const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.

@@ -29,74 +29,77 @@ async function about(p, who, action) {
   await p.page.getByRole('menuitem', { name: action }).click();
 }
 
-browserTest('roles: a moderator is made, mutes somebody who reads why, and all of it is in the log', async (fixture) => {
-  const [ann, bob, cat] = [await checked(fixture, 'Ann'), await fixture.person('Bob'), await fixture.person('Cat')];
-  const group = await fixture.group('Choir', ann, bob, cat);
-  await Promise.all([details(ann, group), details(bob, group), cat.opens('Choir')]);
+browserTest(
+  'roles: a moderator is made, mutes somebody who reads why, and all of it is in the log',
+  async (fixture) => {
+    const [ann, bob, cat] = [await checked(fixture, 'Ann'), await fixture.person('Bob'), await fixture.person('Cat')];
+    const group = await fixture.group('Choir', ann, bob, cat);
+    await Promise.all([details(ann, group), details(bob, group), cat.opens('Choir')]);
 
-  await button(ann.page, 'Roles').click();
-  await button(ann.page, 'New role').click();
-  await sheet(ann).getByRole('textbox').fill('Steward');
-  for (const [right, to] of [
-    ['Restrict people', 'Allowed'],
-    ['Send pictures', 'Allowed'],
-    ['Send files', 'Denied'],
-  ])
-    await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
-  assert.match(
-    await sheet(ann).getByRole('status').innerText(),
-    /^A member with it gains: Restrict people\s+A member with it loses: Send files$/,
-  );
-  await looked(fixture, ann, 'role');
-  await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
-  await button(sheet(ann), 'Save').click();
-  await ann.page.getByRole('button', { name: /^Steward/ }).waitFor();
-  await looked(fixture, ann, 'roles');
+    await button(ann.page, 'Roles').click();
+    await button(ann.page, 'New role').click();
+    await sheet(ann).getByRole('textbox').fill('Steward');
+    for (const [right, to] of [
+      ['Restrict people', 'Allowed'],
+      ['Send pictures', 'Allowed'],
+      ['Send files', 'Denied'],
+    ])
+      await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
+    assert.match(
+      await sheet(ann).getByRole('status').innerText(),
+      /^A member with it gains: Restrict people\s+A member with it loses: Send files$/,
+    );
+    await looked(fixture, ann, 'role');
+    await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
+    await button(sheet(ann), 'Save').click();
+    await ann.page.getByRole('button', { name: /^Steward/ }).waitFor();
+    await looked(fixture, ann, 'roles');
 
-  await button(ann.page, 'Members').click();
-  await about(ann, 'Bob', 'Roles and title');
-  await sheet(ann).getByRole('textbox').fill('Tenor');
-  await sheet(ann).getByRole('switch', { name: 'Steward' }).check();
-  await looked(fixture, ann, 'member');
-  await button(sheet(ann), 'Save').click();
-  await ann.page.getByRole('button', { name: /Bob.*Steward.*Tenor/ }).waitFor();
+    await button(ann.page, 'Members').click();
+    await about(ann, 'Bob', 'Roles and title');
+    await sheet(ann).getByRole('textbox').fill('Tenor');
+    await sheet(ann).getByRole('switch', { name: 'Steward' }).check();
+    await looked(fixture, ann, 'member');
+    await button(sheet(ann), 'Save').click();
+    await ann.page.getByRole('button', { name: /Bob.*Steward.*Tenor/ }).waitFor();
 
-  await about(bob, 'Cat', 'Restrict'); // Without a reload.
-  assert.equal(await button(bob.page, 'What to do with Ann').count(), 0);
-  await button(sheet(bob), 'Restrict').click();
-  await cat.page.getByText(/^A moderator has restricted you: you cannot write here until /).waitFor();
-  await fixture.screenshot(cat, 'muted');
-  await fixture.screenshot(bob, 'members');
+    await about(bob, 'Cat', 'Restrict'); // Without a reload.
+    assert.equal(await button(bob.page, 'What to do with Ann').count(), 0);
+    await button(sheet(bob), 'Restrict').click();
+    await cat.page.getByText(/^A moderator has restricted you: you cannot write here until /).waitFor();
+    await fixture.screenshot(cat, 'muted');
+    await fixture.screenshot(bob, 'members');
 
-  await about(ann, 'Cat', 'Restrict');
-  await sheet(ann).getByRole('switch', { name: 'Mute completely' }).uncheck();
-  await looked(fixture, ann, 'restrict');
-  await button(sheet(ann), 'Lift the restriction').click();
-  await cat.writes('buy this');
-  await until(true, async () =>
-    JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
-  );
+    await about(ann, 'Cat', 'Restrict');
+    await sheet(ann).getByRole('switch', { name: 'Mute completely' }).uncheck();
+    await looked(fixture, ann, 'restrict');
+    await button(sheet(ann), 'Lift the restriction').click();
+    await cat.writes('buy this');
+    await until(true, async () =>
+      JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
+    );
 
-  await about(ann, 'Cat', 'Remove');
-  await sheet(ann).getByRole('combobox').selectOption({ label: '1 day' });
-  await sheet(ann).getByRole('switch').check();
-  await looked(fixture, ann, 'ban');
-  await button(sheet(ann), 'Remove').click();
-  await until(false, async () =>
-    JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
-  );
-  await cat.page.getByText(/^The ban ends: /).waitFor();
+    await about(ann, 'Cat', 'Remove');
+    await sheet(ann).getByRole('combobox').selectOption({ label: '1 day' });
+    await sheet(ann).getByRole('switch').check();
+    await looked(fixture, ann, 'ban');
+    await button(sheet(ann), 'Remove').click();
+    await until(false, async () =>
+      JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
+    );
+    await cat.page.getByText(/^The ban ends: /).waitFor();
 
-  await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
-  await button(ann.page, 'Log').click();
-  for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
-    await ann.page.getByText(line).waitFor();
-  await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
-  await looked(fixture, ann, 'log');
-  await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
-  await ann.page.getByText('Cat joined').waitFor();
-  await until(0, () => ann.page.getByText('Ann removed Cat').count());
-});
+    await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
+    await button(ann.page, 'Log').click();
+    for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
+      await ann.page.getByText(line).waitFor();
+    await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
+    await looked(fixture, ann, 'log');
+    await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
+    await ann.page.getByText('Cat joined').waitFor();
+    await until(0, () => ann.page.getByText('Ann removed Cat').count());
+  },
+);
 
 browserTest('roles: an admin whom nobody has asked gives that up', async (fixture) => {
   const [ann, bob] = [await fixture.person('Ann'), await checked(fixture, 'Bob')];

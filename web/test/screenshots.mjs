@@ -225,7 +225,9 @@ async function withAlbums(ann, [priya, tomas, , , max], conversation_id) {
         conversation_id,
         seq,
         items: [
-          { image: { media: await upload(who, await sampleImage(art, 900, 600)), caption: 'Just before the wind came' } },
+          {
+            image: { media: await upload(who, await sampleImage(art, 900, 600)), caption: 'Just before the wind came' },
+          },
         ],
       });
     }

@@ -123,26 +123,29 @@ const indexed = (person, words, n) =>
 const hits = async ({ chats }) =>
   (await chats.getByRole('link').getByRole('paragraph').allInnerTexts()).map((text) => text.replace(/^\w+: /, ''));
 
-browserTest('search: a slow one waits for the end of the typing, and one that was too much is asked again', async (fixture) => {
-  const { ann, bob, talk } = await fixture.chat();
-  await bob.says(talk, 'harbour walkabout');
-  let [searches, refusals] = [0, 0];
-  await ann.context.routeWebSocket(/websocket/, (socket) => {
-    const server = socket.connectToServer();
-    socket.onMessage((sent) => {
-      if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2)
-        return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
-      if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
-      else server.send(sent);
+browserTest(
+  'search: a slow one waits for the end of the typing, and one that was too much is asked again',
+  async (fixture) => {
+    const { ann, bob, talk } = await fixture.chat();
+    await bob.says(talk, 'harbour walkabout');
+    let [searches, refusals] = [0, 0];
+    await ann.context.routeWebSocket(/websocket/, (socket) => {
+      const server = socket.connectToServer();
+      socket.onMessage((sent) => {
+        if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2)
+          return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
+        if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
+        else server.send(sent);
+      });
     });
-  });
-  await ann.page.reload();
-  let stalls = 0; // On a busy machine, a long gap between two keys rightly starts a search.
-  for (const key of 'harbour walkabout') {
-    const started = Date.now();
-    await ann.search.pressSequentially(key, { delay: 300 });
-    if (Date.now() - started > 1000) stalls++;
-  }
-  await ann.page.locator('mark', { hasText: 'walkabout' }).waitFor();
-  assert.ok(searches < 12 + stalls, `17 keys have made ${searches} searches`);
-});
+    await ann.page.reload();
+    let stalls = 0; // On a busy machine, a long gap between two keys rightly starts a search.
+    for (const key of 'harbour walkabout') {
+      const started = Date.now();
+      await ann.search.pressSequentially(key, { delay: 300 });
+      if (Date.now() - started > 1000) stalls++;
+    }
+    await ann.page.locator('mark', { hasText: 'walkabout' }).waitFor();
+    assert.ok(searches < 12 + stalls, `17 keys have made ${searches} searches`);
+  },
+);

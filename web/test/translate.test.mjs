@@ -111,34 +111,37 @@ browserTest(
   },
 );
 
-browserTest('translate: a voice message is written down, and the settings lead to all who get data', async (fixture) => {
-  const { ann, bob, talk } = await bureau(fixture);
-  const { seq } = await bob.call('Messages.Send', {
-    conversation_id: talk,
-    content: { voice: { media: await upload(bob, sampleAudio(4)), duration_ms: 4000 } },
-  });
-  await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
-  await ann.page.getByRole('menuitem', { name: 'Show as text' }).click();
-  const sheet = ann.page.getByRole('dialog', { name: 'Turn voice into text' });
-  await sheet.getByText('Ears Ltd, Ireland').waitFor();
-  await fixture.screenshot(ann, 'transcript-consent');
-  await button(sheet, 'Agree').click();
-  await ann.sees(spoken);
-  await fixture.screenshot(ann, 'transcript');
-  await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-  await ann.seesNoMore(spoken);
+browserTest(
+  'translate: a voice message is written down, and the settings lead to all who get data',
+  async (fixture) => {
+    const { ann, bob, talk } = await bureau(fixture);
+    const { seq } = await bob.call('Messages.Send', {
+      conversation_id: talk,
+      content: { voice: { media: await upload(bob, sampleAudio(4)), duration_ms: 4000 } },
+    });
+    await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: 'Show as text' }).click();
+    const sheet = ann.page.getByRole('dialog', { name: 'Turn voice into text' });
+    await sheet.getByText('Ears Ltd, Ireland').waitFor();
+    await fixture.screenshot(ann, 'transcript-consent');
+    await button(sheet, 'Agree').click();
+    await ann.sees(spoken);
+    await fixture.screenshot(ann, 'transcript');
+    await bob.call('Messages.Revoke', { conversation_id: talk, seq });
+    await ann.seesNoMore(spoken);
 
-  await ann.installWorker();
-  await ann.page.evaluate(() => {
-    location.hash = '#/settings/privacy';
-  });
-  const link = ann.page.getByRole('link', { name: 'Who else gets data' });
-  await link.scrollIntoViewIfNeeded();
-  await fixture.screenshot(ann, 'processors-link');
-  const [page] = await Promise.all([ann.context.waitForEvent('page'), link.click()]);
-  await page.getByText('Ears Ltd, Ireland').waitFor();
-  await fixture.screenshot({ page }, 'processors');
-});
+    await ann.installWorker();
+    await ann.page.evaluate(() => {
+      location.hash = '#/settings/privacy';
+    });
+    const link = ann.page.getByRole('link', { name: 'Who else gets data' });
+    await link.scrollIntoViewIfNeeded();
+    await fixture.screenshot(ann, 'processors-link');
+    const [page] = await Promise.all([ann.context.waitForEvent('page'), link.click()]);
+    await page.getByText('Ears Ltd, Ireland').waitFor();
+    await fixture.screenshot({ page }, 'processors');
+  },
+);
 
 browserTest('translate: a post and a comment are translated once, whatever else happens to them', async (fixture) => {
   const { ann, bob, outside } = await bureau(fixture);

@@ -356,45 +356,48 @@ browserTest(
   },
 );
 
-browserTest('a notice and a reminder lead to their comment, and the keyboard keeps its place in a tribe', async (fixture) => {
-  const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
-  const conversation_id = await fixture.tribe({ name: `Long Talkers ${fixture.number}`, visibility: 'PUBLIC' }, bob);
-  const seq = await bob.says(conversation_id, 'Who comes?', { readers: { kind: 'PUBLIC' } });
-  const focused = (what) => what.and(ann.page.locator(':focus')).waitFor();
-  await goes(ann, `#/t/${conversation_id}`);
-  await button(ann, /^Join/).press('Enter');
-  await ann.isIn(conversation_id);
-  await focused(ann.page.getByRole('heading', { name: 'Long Talkers' }));
+browserTest(
+  'a notice and a reminder lead to their comment, and the keyboard keeps its place in a tribe',
+  async (fixture) => {
+    const [ann, bob] = [await fixture.person('Ann'), await fixture.apiUser('Bob')];
+    const conversation_id = await fixture.tribe({ name: `Long Talkers ${fixture.number}`, visibility: 'PUBLIC' }, bob);
+    const seq = await bob.says(conversation_id, 'Who comes?', { readers: { kind: 'PUBLIC' } });
+    const focused = (what) => what.and(ann.page.locator(':focus')).waitFor();
+    await goes(ann, `#/t/${conversation_id}`);
+    await button(ann, /^Join/).press('Enter');
+    await ann.isIn(conversation_id);
+    await focused(ann.page.getByRole('heading', { name: 'Long Talkers' }));
 
-  const thread = (await bob.call('Comments.Open', { conversation_id, seq })).conversation_id;
-  await Promise.all(Array.from({ length: 55 }, (_, i) => bob.says(thread, `Remark ${i}`)));
-  const reply = { seq: await bob.says(thread, 'The last remark') };
-  const named = await bob.says(thread, '', {
-    reply,
-    content: { text: { text: '@Ann at noon?', entities: [{ type: 'mention', length: 4, value: ann.id }] } },
-  });
-  await goes(ann, '#/t/activity');
-  await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
-  await focused(comment(ann, 'at noon?'));
-  await ann.page.getByText('Anybody on this server can read your comment').waitFor();
-  await fixture.screenshot(ann, 'tribes-comment');
-  await chooses(ann, comment(ann, 'at noon?'), 'Remind me');
-  await button(sheet(ann), 'Remind').click();
-  await until(1, async () => (await ann.call('Reminders.List', {})).reminders?.length);
-  await button(ann, 'Earlier comments').click();
-  await button(ann, 'More comments').waitFor();
-  await goes(ann, `#/c/${thread}/${named}`); // Where its notification leads.
-  await focused(comment(ann, 'at noon?'));
+    const thread = (await bob.call('Comments.Open', { conversation_id, seq })).conversation_id;
+    await Promise.all(Array.from({ length: 55 }, (_, i) => bob.says(thread, `Remark ${i}`)));
+    const reply = { seq: await bob.says(thread, 'The last remark') };
+    const named = await bob.says(thread, '', {
+      reply,
+      content: { text: { text: '@Ann at noon?', entities: [{ type: 'mention', length: 4, value: ann.id }] } },
+    });
+    await goes(ann, '#/t/activity');
+    await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
+    await focused(comment(ann, 'at noon?'));
+    await ann.page.getByText('Anybody on this server can read your comment').waitFor();
+    await fixture.screenshot(ann, 'tribes-comment');
+    await chooses(ann, comment(ann, 'at noon?'), 'Remind me');
+    await button(sheet(ann), 'Remind').click();
+    await until(1, async () => (await ann.call('Reminders.List', {})).reminders?.length);
+    await button(ann, 'Earlier comments').click();
+    await button(ann, 'More comments').waitFor();
+    await goes(ann, `#/c/${thread}/${named}`); // Where its notification leads.
+    await focused(comment(ann, 'at noon?'));
 
-  await bob.call('Albums.Create', { request_id: 'album', conversation_id, title: 'Spring' });
-  await goes(ann, `#/t/${conversation_id}/albums`);
-  const album = ann.page.getByRole('link', { name: 'Spring' });
-  await album.press('Enter');
-  await ann.page.getByRole('textbox', { name: 'Write a comment' }).waitFor();
-  await ann.page.keyboard.press('Escape');
-  await focused(album);
-  assert.equal(new URL(ann.page.url()).hash, `#/t/${conversation_id}/albums`);
-});
+    await bob.call('Albums.Create', { request_id: 'album', conversation_id, title: 'Spring' });
+    await goes(ann, `#/t/${conversation_id}/albums`);
+    const album = ann.page.getByRole('link', { name: 'Spring' });
+    await album.press('Enter');
+    await ann.page.getByRole('textbox', { name: 'Write a comment' }).waitFor();
+    await ann.page.keyboard.press('Escape');
+    await focused(album);
+    assert.equal(new URL(ann.page.url()).hash, `#/t/${conversation_id}/albums`);
+  },
+);
 
 browserTest('a visitor reads a public poll, and a hidden tribe is in no list', async (fixture) => {
   const [ann, bob] = await Promise.all([fixture.apiUser('Ann'), fixture.person('Bob')]);

@@ -73,9 +73,12 @@ function confirm(all: CredentialItem[], then: () => unknown, codesLater: boolean
     others: [
       has('PASSKEY') && hasPasskeys() && [strings.usePasskey, async () => use(await byPasskey())],
       ...addresses.map(
-        (c): Button | undefined => c && [strings.codeTo(c.label!), () => byKnownAddress(showStepInSheet, c.label!, use)],
+        (c): Button | undefined =>
+          c && [strings.codeTo(c.label!), () => byKnownAddress(showStepInSheet, c.label!, use)],
       ),
-      ...linked.map((p): Button => [strings.continueWith(p.title!), () => toProvider(p.provider, 'Credentials.Confirm')]),
+      ...linked.map(
+        (p): Button => [strings.continueWith(p.title!), () => toProvider(p.provider, 'Credentials.Confirm')],
+      ),
       second && [strings.forgotten, reset, 'plain'],
     ],
   });
@@ -119,7 +122,10 @@ export async function setCredential(method: SignInMethod) {
     fields: [[title, 'MAIL']],
     main: [
       strings.sendCode,
-      (to) => byCode(showStepInSheet, requireKind('MAIL', to), (proof) => add({ proof, recovery: method === 'RECOVERY_MAIL' })),
+      (to) =>
+        byCode(showStepInSheet, requireKind('MAIL', to), (proof) =>
+          add({ proof, recovery: method === 'RECOVERY_MAIL' }),
+        ),
     ],
   });
 }
@@ -135,7 +141,10 @@ export const changeNumber = () =>
           title,
           says: number_lost ? strings.numberLostSays : addressSays('PHONE'),
           fields: [[title, 'PHONE']],
-          main: [strings.sendCode, (to) => byCode(showStepInSheet, requireKind('PHONE', to), (proof) => add({ proof, number_lost }))],
+          main: [
+            strings.sendCode,
+            (to) => byCode(showStepInSheet, requireKind('PHONE', to), (proof) => add({ proof, number_lost })),
+          ],
         });
       const onward = () => withReauthentication(askNew);
       if (!old || number_confirmed || trusted_at) return onward();

@@ -26,7 +26,8 @@ export function showAccountPrompts() {
   const [returned, link] = [fromProvider(), parseLinkTicket(location.hash)];
   if (returned?.method === 'SignIn.Finish') reclaimWith({ proof: returned.proof }).catch(showFailure);
   else if (returned?.method === 'Credentials.StopReclaim') cancelReclaimWith(returned.proof).catch(showFailure);
-  else if (returned) httpCall(returned.method, { proof: returned.proof, installation: installation() }).catch(showFailure);
+  else if (returned)
+    httpCall(returned.method, { proof: returned.proof, installation: installation() }).catch(showFailure);
   else if (link) approve(link).catch(showFailure);
   else if (location.hash.startsWith(signUpRoute)) askName().catch(showFailure);
   else if (location.hash === reclaimedRoute) {
@@ -119,7 +120,11 @@ function warnOfFormer({ second_password, left_at, until }: FormerCredentialItem,
   };
   showStepInSheet({
     title: strings.wasItYou,
-    says: (second_password ? strings.lockWarning : strings.formerWarning)(anchor.label!, formatDateTime(left_at!), formatDateTime(until!)),
+    says: (second_password ? strings.lockWarning : strings.formerWarning)(
+      anchor.label!,
+      formatDateTime(left_at!),
+      formatDateTime(until!),
+    ),
     main: [strings.takeBack, () => reclaimAccount(anchor), 'bad'],
     others: [[strings.itWasMe, accept]],
   });

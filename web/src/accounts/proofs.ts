@@ -69,7 +69,13 @@ export function requireKind(kind: 'MAIL' | 'PHONE', typed: string) {
 }
 
 /** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
-export function byKnownAddress(show: ShowStep, label: string, use: ProofHandler, others?: Step['others'], ticket?: string) {
+export function byKnownAddress(
+  show: ShowStep,
+  label: string,
+  use: ProofHandler,
+  others?: Step['others'],
+  ticket?: string,
+) {
   const kind = label.includes('@') ? 'MAIL' : 'PHONE';
   show({
     title: strings.codeTo(label),

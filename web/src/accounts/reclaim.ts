@@ -6,7 +6,14 @@ import type { CredentialItem, FinishSignInRequest, Proof, SecondFactor, ReclaimI
 import { closeSheet } from '../ui/sheet.tsx';
 import { me } from '../store/state.ts';
 import { formatDateTime, t } from '../i18n/all.ts';
-import { fetchSignInMethods, byKnownAddress, providers, toProvider, type ProviderAction, type ProofHandler } from './proofs.ts';
+import {
+  fetchSignInMethods,
+  byKnownAddress,
+  providers,
+  toProvider,
+  type ProviderAction,
+  type ProofHandler,
+} from './proofs.ts';
 import { showStepInSheet } from './step.tsx';
 import { strings } from './strings.ts';
 
@@ -44,7 +51,9 @@ function askSecond({ ticket, hint, recovery }: SecondFactor) {
     says: hint && strings.hintIs(hint),
     fields: [[strings.ways.SECOND_PASSWORD, 'password']],
     main: [t.continue, (answer) => use({ answer })],
-    others: [recovery && [strings.codeTo(recovery), () => byKnownAddress(showStepInSheet, recovery, use, [], ticket), 'plain']],
+    others: [
+      recovery && [strings.codeTo(recovery), () => byKnownAddress(showStepInSheet, recovery, use, [], ticket), 'plain'],
+    ],
   });
 }
 
@@ -53,7 +62,11 @@ export async function showReclaimStatus() {
   const { reclaim, anchor, credentials = [] } = await httpCall('Credentials.List', {});
   if (reclaim) return showPendingReclaim(reclaim, anchor!);
   const next = credentials.some((c) => c.method === 'SECOND_PASSWORD') ? strings.secondStays : strings.addSecond;
-  return showStepInSheet({ title: strings.takenBack, says: `${strings.takenBackSays} ${next}`, others: [[t.understood, closeSheet]] });
+  return showStepInSheet({
+    title: strings.takenBack,
+    says: `${strings.takenBackSays} ${next}`,
+    others: [[t.understood, closeSheet]],
+  });
 }
 
 /** localizeReclaimError turns the refusals of a take-back into the person's language. Only the server's own words name the anchor. */
@@ -93,7 +106,11 @@ export const cancelReclaimWith = (proof: Proof) =>
   httpCall('Credentials.StopReclaim', { proof, installation: installation() })
     .catch(localizeReclaimError)
     .then(() =>
-      showStepInSheet({ title: strings.takeBackStopped, says: strings.takeBackStoppedSays, others: [[t.understood, closeSheet]] }),
+      showStepInSheet({
+        title: strings.takeBackStopped,
+        says: strings.takeBackStoppedSays,
+        others: [[t.understood, closeSheet]],
+      }),
     );
 
 /** prove asks for a proof of the anchor. With another service it leaves the page, and prompts.ts goes on. */

@@ -7,7 +7,14 @@ import type { CredentialItem, SecurityEntry, SecurityLogResponse } from '../api/
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows } from '../ui/rows.tsx';
 import { formatShortTime, formatDateTime } from '../i18n/all.ts';
-import { changeNumber, withReauthentication, remove, setCredential, stopNewNumber, type SignInMethod } from './credentials.ts';
+import {
+  changeNumber,
+  withReauthentication,
+  remove,
+  setCredential,
+  stopNewNumber,
+  type SignInMethod,
+} from './credentials.ts';
 import { ownCredentials } from './state.ts';
 import { fetchSignInMethods, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
 import { showFailure } from './step.tsx';
@@ -37,7 +44,11 @@ function Credentials() {
       <Row
         name={strings.ways[way]}
         has={all(way)[0]}
-        change={offered ? () => (way === 'PHONE' ? changeNumber() : withReauthentication(() => setCredential(way))) : undefined}
+        change={
+          offered
+            ? () => (way === 'PHONE' ? changeNumber() : withReauthentication(() => setCredential(way)))
+            : undefined
+        }
       />
     );
   const next = ownCredentials.value.new_number;
@@ -50,8 +61,15 @@ function Credentials() {
         {one('PHONE', sms)}
         {next && (
           <li>
-            <RowLabel name={strings.newNumber} hint={`${next.label} · ${strings.from(formatDateTime(next.added_at!))}`} />
-            <button class="button little" disabled={!connected.value} onClick={() => stopNewNumber().catch(showFailure)}>
+            <RowLabel
+              name={strings.newNumber}
+              hint={`${next.label} · ${strings.from(formatDateTime(next.added_at!))}`}
+            />
+            <button
+              class="button little"
+              disabled={!connected.value}
+              onClick={() => stopNewNumber().catch(showFailure)}
+            >
               {strings.stop}
               <span class="sr"> {strings.newNumber}</span>
             </button>
@@ -62,7 +80,11 @@ function Credentials() {
           <Row key={c.id} name={strings.ways[c.method as SignInMethod]} has={c} />
         ))}
         {hasPasskeys() && (
-          <Row name={strings.newPasskey} hint={strings.passkeySays} change={() => withReauthentication(() => setCredential('PASSKEY'))} />
+          <Row
+            name={strings.newPasskey}
+            hint={strings.passkeySays}
+            change={() => withReauthentication(() => setCredential('PASSKEY'))}
+          />
         )}
         {providers()
           .filter((p) => !all('PROVIDER').some((c) => c.label === p.title))
@@ -97,7 +119,11 @@ function Anchor() {
         <li>
           <RowLabel name={nameOf(anchor)} hint={hint} />
           {reclaim ? (
-            <button class="button little" disabled={!connected.value} onClick={() => cancelReclaim(anchor).catch(showFailure)}>
+            <button
+              class="button little"
+              disabled={!connected.value}
+              onClick={() => cancelReclaim(anchor).catch(showFailure)}
+            >
               {strings.stop}
               <span class="sr"> {strings.takeBack}</span>
             </button>
@@ -191,7 +217,10 @@ function Entry({ entry: e }: { entry: SecurityEntry }) {
   ];
   return (
     <li>
-      <RowLabel name={strings.happened[e.what as keyof typeof strings.happened]} hint={details.filter(Boolean).join(' · ')} />
+      <RowLabel
+        name={strings.happened[e.what as keyof typeof strings.happened]}
+        hint={details.filter(Boolean).join(' · ')}
+      />
       <time class="small soft" title={formatDateTime(e.at!)}>
         {formatShortTime(e.at!)}
       </time>

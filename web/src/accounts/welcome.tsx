@@ -9,7 +9,16 @@ import { clearSession, saveSession, randomId, type Session } from '../api/sessio
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
 import { formatList, formatDateTime, t } from '../i18n/all.ts';
 import { signUpRoute, reclaimedRoute } from './state.ts';
-import { byCode, byKnownAddress, byPasskey, fromProvider, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
+import {
+  byCode,
+  byKnownAddress,
+  byPasskey,
+  fromProvider,
+  hasPasskeys,
+  providers,
+  toProvider,
+  signInMethods,
+} from './proofs.ts';
 import { Form, errorMessage, type Button, type Step } from './step.tsx';
 import { localizeReclaimError } from './reclaim.ts';
 import { strings } from './strings.ts';
@@ -79,7 +88,9 @@ function takeBack() {
 
 function onward(name: string, choice: FinishSignInRequest) {
   if ((signedIn.value = saveSession(name))) return undefined; // It is a sign-in link.
-  const coded = /.@/.test(name) ? signInMethods.value!.mail : /^\+|^([ ().-]*\d){7,15}$/.test(name) && signInMethods.value!.sms; // A username may begin with a digit.
+  const coded = /.@/.test(name)
+    ? signInMethods.value!.mail
+    : /^\+|^([ ().-]*\d){7,15}$/.test(name) && signInMethods.value!.sms; // A username may begin with a digit.
   return coded ? byCode(show, name, (proof) => finish({ ...choice, proof }), [back()]) : password(name, choice);
 }
 
@@ -96,7 +107,9 @@ const services = (choice: FinishSignInRequest) =>
 
 function names() {
   const all = formatList(
-    [signInMethods.value!.mail && strings.mail, signInMethods.value!.sms && strings.phone, strings.username].filter(Boolean) as string[],
+    [signInMethods.value!.mail && strings.mail, signInMethods.value!.sms && strings.phone, strings.username].filter(
+      Boolean,
+    ) as string[],
     'disjunction',
   );
   return all.charAt(0).toUpperCase() + all.slice(1);
@@ -112,7 +125,10 @@ const password = (known: string, choice: FinishSignInRequest) =>
           [names(), 'name'],
           [strings.ways.PASSWORD, 'password'],
         ],
-    main: [strings.signIn, (...typed) => finish({ ...choice, proof: { name: known || typed[0], answer: typed.at(-1) } })],
+    main: [
+      strings.signIn,
+      (...typed) => finish({ ...choice, proof: { name: known || typed[0], answer: typed.at(-1) } }),
+    ],
     others: [back()],
   });
 

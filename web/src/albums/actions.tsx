@@ -127,10 +127,14 @@ export async function add({ conversation_id, seq, items = 0, by, on_web }: Album
     for (const file of files) {
       const offered = await inspectFile(file);
       if (offered.kind === 'document') lastError.value = strings.notAll;
-      else enqueueWithFiles('Albums.Add', (upload) => ({ conversation_id, seq, items: [asItem(offered, upload)] }), { batch });
+      else
+        enqueueWithFiles('Albums.Add', (upload) => ({ conversation_id, seq, items: [asItem(offered, upload)] }), {
+          batch,
+        });
     }
   };
-  if (open && by !== me.value) agree(strings.add, on_web ? strings.onWeb : strings.forEverybody, strings.add, () => void send());
+  if (open && by !== me.value)
+    agree(strings.add, on_web ? strings.onWeb : strings.forEverybody, strings.add, () => void send());
   else await send();
 }
 
@@ -210,7 +214,9 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
             confirm(strings.removeAsk, strings.removeSays, strings.remove, () => void enqueue('Albums.Remove', which)),
           )
         : !album.removal_requests?.some((p) => p.item_id === of.id) &&
-          action('eye', strings.requestRemoval, () => agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval))}
+          action('eye', strings.requestRemoval, () =>
+            agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval),
+          )}
       {of.by !== me.value && action('flag', t.report, () => report(which, Boolean(album.page_of)))}
     </p>
   );

@@ -90,7 +90,9 @@ function AlbumCard({ album }: { album: Album }) {
         <b class="cut" dir="auto">
           {album.title}
         </b>
-        <span class="small soft">{album.pending_removal ? strings.removalRequests(album.pending_removal) : itemCountLabel(album)}</span>
+        <span class="small soft">
+          {album.pending_removal ? strings.removalRequests(album.pending_removal) : itemCountLabel(album)}
+        </span>
       </a>
     </li>
   );

@@ -35,7 +35,8 @@ export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonl
     (a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question),
   );
   const { entities, reply_seq } = draftIn(conversation);
-  const to = !d.peer && (mentionedAssistant(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
+  const to =
+    !d.peer && (mentionedAssistant(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
   return (
     <>
       {open.map((a) => (
@@ -128,7 +129,13 @@ export function Stop({
 }
 
 /** GeneratedMessage is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
-export function GeneratedMessage({ conversation, message: { seq, by, body } }: { conversation: number; message: Message }) {
+export function GeneratedMessage({
+  conversation,
+  message: { seq, by, body },
+}: {
+  conversation: number;
+  message: Message;
+}) {
   const { ending, notice, more, care } = body.generated!;
   const own = isAssistant(by) && !body.forwarded;
   const begins = body.content?.text?.text ?? '';
@@ -156,7 +163,10 @@ export function GeneratedMessage({ conversation, message: { seq, by, body } }: {
           <p class="small soft">{strings.onlyBeginning}</p>
         ))}
       {known && (
-        <FinishNotice ending={ending as FinishReason} askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined} />
+        <FinishNotice
+          ending={ending as FinishReason}
+          askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined}
+        />
       )}
       {care && ending !== 'SELF_HARM' && <CrisisNotice title={strings.inCase} />}
     </>

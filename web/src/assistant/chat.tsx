@@ -46,7 +46,8 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
       });
   }, [Boolean(a), Boolean(d), agreed, connected.value]);
   const conversation = d?.conversation_id ?? 0;
-  const begun = d && (d.state?.last || log(conversation).value.rows.some(isMessage) || pendingMessages(conversation).length > 0);
+  const begun =
+    d && (d.state?.last || log(conversation).value.rows.some(isMessage) || pendingMessages(conversation).length > 0);
   const chosen = selectedIn(conversation);
   const drawable = answersModule(); // It is asked for before the first question.
   return (
@@ -69,7 +70,12 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
           </button>
           {a && <GrantsButton assistant={a} />}
           {begun && (
-            <button class="icon" aria-label={strings.afresh} title={strings.afresh} onClick={() => askAfresh(conversation)}>
+            <button
+              class="icon"
+              aria-label={strings.afresh}
+              title={strings.afresh}
+              onClick={() => askAfresh(conversation)}
+            >
               <Icon name="bin" />
             </button>
           )}
@@ -129,7 +135,12 @@ function GrantsButton({ assistant: a }: { assistant: AssistantItem }) {
 }
 
 const askAfresh = (conversation_id: number) =>
-  confirm(strings.afreshAsk, strings.afreshSays, strings.afresh, () => void enqueue('Directs.Clear', { conversation_id }));
+  confirm(
+    strings.afreshAsk,
+    strings.afreshSays,
+    strings.afresh,
+    () => void enqueue('Directs.Clear', { conversation_id }),
+  );
 
 function Welcome({ assistant: a }: { assistant: AssistantItem }) {
   const agreed = catalog.value?.agreed;

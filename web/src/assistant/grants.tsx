@@ -53,7 +53,11 @@ export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', {
 
 export const expiryLabel = (g: Grant) => (g.once ? strings.nextQuestion : strings.until(formatFutureTime(g.until!)));
 export const rangeLabel = ({ since, before }: Grant) =>
-  before ? strings.between(since ? formatShortDate(since) : '…', formatShortDate(before)) : since ? strings.since(formatShortDate(since)) : strings.latest;
+  before
+    ? strings.between(since ? formatShortDate(since) : '…', formatShortDate(before))
+    : since
+      ? strings.since(formatShortDate(since))
+      : strings.latest;
 
 const aboutMe = { TAGS: 'star', AREA: 'place', RECOMMENDATIONS: 'tribes' } as const;
 type PersonalScope = keyof typeof aboutMe;
@@ -225,7 +229,10 @@ export const grantSheet =
             <Select
               name={strings.howFarBack}
               now={back.value}
-              among={[...[day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const), [0, strings.asFarAsFits]]}
+              among={[
+                ...[day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const),
+                [0, strings.asFarAsFits],
+              ]}
               set={(to) => {
                 back.value = to;
               }}
@@ -233,7 +240,10 @@ export const grantSheet =
             <Select
               name={strings.howLong}
               now={seconds.value}
-              among={[[0, strings.oneQuestion], ...[hour, day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const)]}
+              among={[
+                [0, strings.oneQuestion],
+                ...[hour, day, 7 * day, 30 * day].map((s) => [s, formatDuration(s)] as const),
+              ]}
               set={(to) => {
                 seconds.value = to;
               }}

@@ -50,7 +50,11 @@ export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string })
   const [says, action, act] = !catalog.value?.agreed
     ? [strings.agreeFirst(name), strings.seeWhat, () => askConsent()]
     : given
-      ? [`${strings.readsGroup(name)} ${rangeLabel(given)} · ${expiryLabel(given)}`, strings.takeBack, () => revoke(given)]
+      ? [
+          `${strings.readsGroup(name)} ${rangeLabel(given)} · ${expiryLabel(given)}`,
+          strings.takeBack,
+          () => revoke(given),
+        ]
       : [
           strings.readsQuestion(name),
           a.scopes?.includes('CONVERSATION') && !d.info?.protected && strings.letReadGroup,

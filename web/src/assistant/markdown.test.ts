@@ -13,7 +13,9 @@ test('a text has paragraphs, headings, lists and code', () => {
 });
 
 test('a table begins with the line under its head, and has no more columns than that', () => {
-  expect(parseBlocks('Tides:\n| When | Height |\n|:--|--:|\n| 07:30 | **1.2** [1] |\n| a \\| b | c | d |\nend')).toEqual([
+  expect(
+    parseBlocks('Tides:\n| When | Height |\n|:--|--:|\n| 07:30 | **1.2** [1] |\n| a \\| b | c | d |\nend'),
+  ).toEqual([
     { type: 'paragraph', text: 'Tides:' },
     {
       type: 'table',

@@ -24,7 +24,11 @@ import { strings } from './strings.ts';
 export const handoverMs = 2000;
 const recent = new Map<string, unknown>();
 
-function useRead<T>(key: string, ask: () => Promise<T | null>, stale: (event: SyncEvent) => boolean): T | null | undefined {
+function useRead<T>(
+  key: string,
+  ask: () => Promise<T | null>,
+  stale: (event: SyncEvent) => boolean,
+): T | null | undefined {
   const [{ value }] = useQuery(ask, stale);
   if (value !== undefined) recent.set(key, value);
   useEffect(() => () => void setTimeout(() => recent.delete(key), handoverMs), []);
@@ -71,10 +75,15 @@ export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: rea
         <p class={stayed(receipt) ? 'receipt small stayed' : 'receipt small'}>
           <Icon name={stayed(receipt) ? 'shield' : 'share'} small />
           <span>
-            {sources.length ? strings.wereRead(sources.length) : strings.noneRead} {left_out ? `${strings.leftOut(left_out)} ` : ''}
+            {sources.length ? strings.wereRead(sources.length) : strings.noneRead}{' '}
+            {left_out ? `${strings.leftOut(left_out)} ` : ''}
             {whither(receipt)}{' '}
             {fields && (
-              <button tabIndex={-1} aria-haspopup="dialog" onClick={() => openSheet(() => <ReceiptDetails receipt={receipt} />)}>
+              <button
+                tabIndex={-1}
+                aria-haspopup="dialog"
+                onClick={() => openSheet(() => <ReceiptDetails receipt={receipt} />)}
+              >
                 {strings.receipt}
               </button>
             )}

@@ -107,7 +107,11 @@ class AnswerTracker {
   }
 
   /** change returns the answer as it is then. With an assistant, one that is not known yet is added. */
-  private change(question: number, how: (answer: PartialAnswer) => PartialAnswer, assistant?: string): PartialAnswer | undefined {
+  private change(
+    question: number,
+    how: (answer: PartialAnswer) => PartialAnswer,
+    assistant?: string,
+  ): PartialAnswer | undefined {
     const old =
       this.find(question) ??
       (assistant && !this.ended.has(question) && { question, assistant, attempt: 0, text: '', length: 0 });

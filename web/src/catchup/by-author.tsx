@@ -55,7 +55,11 @@ export function ResultsByAuthor({ words }: { words: string }) {
       ? [strings.notSought]
       : !answer.value
         ? []
-        : [found.length ? strings.messages(found.length) : strings.nobodySaid, forgiven && strings.similar, partial && strings.notAll];
+        : [
+            found.length ? strings.messages(found.length) : strings.nobodySaid,
+            forgiven && strings.similar,
+            partial && strings.notAll,
+          ];
   return (
     <>
       <p class="small soft" role="status">

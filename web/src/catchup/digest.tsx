@@ -14,7 +14,8 @@ import { strings } from './strings.ts';
 
 export const quotesOf = (m?: MissedResponse | null) => m?.highlights?.map((h) => h.quote!) ?? [];
 
-export const messageCountLabel = ({ messages = 0, partial }: MissedResponse) => (partial ? strings.moreThan : strings.messages)(messages);
+export const messageCountLabel = ({ messages = 0, partial }: MissedResponse) =>
+  (partial ? strings.moreThan : strings.messages)(messages);
 
 export const Authors = ({ of }: { of: MissedResponse }) =>
   (of.writers?.length ?? 0) < 2 ? null : (

@@ -26,7 +26,9 @@ export async function showReminderSheet(conversation_id: number, seq: number, te
   monday.setDate(monday.getDate() + 7 - ((monday.getDay() + 6) % 7));
   const choices: Choice[] = [
     ...named.flatMap(({ at, words, exact }): Choice[] => [
-      ...(exact && at - now > 2 * hour ? [{ icon: 'event' as const, name: strings.hourBefore(words), at: at - hour }] : []),
+      ...(exact && at - now > 2 * hour
+        ? [{ icon: 'event' as const, name: strings.hourBefore(words), at: at - hour }]
+        : []),
       { icon: 'event', name: strings.quoted(words), at },
     ]),
     ...timePresets(now).map(({ when, at }): Choice => ({ icon: 'clock', name: strings.moments[when], at })),

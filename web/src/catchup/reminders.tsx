@@ -41,7 +41,9 @@ export function Reminders() {
           <Row key={`${r.conversation_id}/${r.seq}`} item={r} />
         ))}
       </ul>
-      {shown.length > 0 && <AskAssistant about={messageGrant(shown)} question={strings.remindersQuestion} label={strings.whatToDo} />}
+      {shown.length > 0 && (
+        <AskAssistant about={messageGrant(shown)} question={strings.remindersQuestion} label={strings.whatToDo} />
+      )}
     </>
   );
 }

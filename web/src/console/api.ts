@@ -47,7 +47,8 @@ export async function signIn() {
   const key = /^#key=(\w+)/.exec(location.hash)?.[1];
   if (key) history.replaceState(null, '', '#/');
   try {
-    if (key && key !== storage.link) Object.assign(storage, { link: key }, await send('POST', '/console/session', {}, key));
+    if (key && key !== storage.link)
+      Object.assign(storage, { link: key }, await send('POST', '/console/session', {}, key));
     signInError.value = storage.session ? undefined : '';
   } catch (no) {
     signInError.value = (no as Error).message;

@@ -2,7 +2,17 @@
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { formatDate, formatTimestamp, formatDuration, formatTime, formatNumber, roundStep, lineSegments, type Metric, type MetricHistory } from './metrics.ts';
+import {
+  formatDate,
+  formatTimestamp,
+  formatDuration,
+  formatTime,
+  formatNumber,
+  roundStep,
+  lineSegments,
+  type Metric,
+  type MetricHistory,
+} from './metrics.ts';
 
 /** In px: the height of the lines, and the room around them and for a label. */
 const [height, side, above, below, labelRoom] = [220, 44, 24, 26, 110];

@@ -4,7 +4,18 @@ import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { noPolling, tenant, useQuery } from './api.ts';
 import { formatTimestamp, formatDateTime, formatNumber } from './metrics.ts';
-import { InputForm, Card, PropertyList, Page, Table, ConversationLink, useFilter, usePages, UserLink, type ResultPage } from './components.tsx';
+import {
+  InputForm,
+  Card,
+  PropertyList,
+  Page,
+  Table,
+  ConversationLink,
+  useFilter,
+  usePages,
+  UserLink,
+  type ResultPage,
+} from './components.tsx';
 import { AuditNotice } from './users.tsx';
 
 interface ConversationInfo {

@@ -130,7 +130,11 @@ export function DeadLetters() {
       }
     >
       {({ total, letters }) => (
-        <Card title={total > letters.length ? `The first ${formatNumber(letters.length)} of ${formatNumber(total)}` : undefined}>
+        <Card
+          title={
+            total > letters.length ? `The first ${formatNumber(letters.length)} of ${formatNumber(total)}` : undefined
+          }
+        >
           <Table
             of="Dead letters"
             rows={letters}

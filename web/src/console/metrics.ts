@@ -59,7 +59,11 @@ export function formatDuration(ms: number) {
         [60_000, 'minute'],
       ] as const
     ).find(([one]) => ms >= 2 * one) ?? [];
-  return length ? count(Math.floor(ms / length), unit!) : ms < 1000 ? `${formatNumber(ms)} ms` : `${Math.round(ms / 1000)} s`;
+  return length
+    ? count(Math.floor(ms / length), unit!)
+    : ms < 1000
+      ? `${formatNumber(ms)} ms`
+      : `${Math.round(ms / 1000)} s`;
 }
 
 function written(how: Intl.DateTimeFormatOptions) {

@@ -101,7 +101,11 @@ export function Reports() {
 export function Report({ id }: { id: string }) {
   const [conversation = 0, number = 0] = id.split('-').map(Number);
   const which = { tenant: tenant.value, conversation, case: number };
-  const asked = useQuery<{ place?: ConversationInfo; files: string[]; item: ReportCaseItem }>('reports/case', which, noPolling);
+  const asked = useQuery<{ place?: ConversationInfo; files: string[]; item: ReportCaseItem }>(
+    'reports/case',
+    which,
+    noPolling,
+  );
   return (
     <Page
       title="Report"

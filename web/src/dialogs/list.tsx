@@ -108,7 +108,12 @@ export function Chats() {
             </li>
           ))}
           {showsResults.value && (
-            <Lazy load={() => import('../search/result-list.tsx')} what="SearchResults" props={{ above: shown }} quiet />
+            <Lazy
+              load={() => import('../search/result-list.tsx')}
+              what="SearchResults"
+              props={{ above: shown }}
+              quiet
+            />
           )}
           {toArchive && (
             <li>

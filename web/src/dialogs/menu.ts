@@ -53,7 +53,10 @@ export function chatMenu(event: Event, d: Dialog) {
           name: t.markRead,
           act() {
             const seq = d.state?.head;
-            updateDialog(conversation_id, (old) => ({ ...old, state: { ...old.state, unread: 0, mentions: 0, read: seq } }));
+            updateDialog(conversation_id, (old) => ({
+              ...old,
+              state: { ...old.state, unread: 0, mentions: 0, read: seq },
+            }));
             markUnread(d, false);
             if (d.state?.unread) void enqueue('Receipts.MarkRead', { conversation_id, seq });
           },
@@ -63,7 +66,8 @@ export function chatMenu(event: Event, d: Dialog) {
     {
       icon: 'box',
       name: archived ? t.unarchive : t.toArchive,
-      act: () => set(d, 'archived', !archived, enqueue('Dialogs.SetArchived', { conversation_id, archived: !archived })),
+      act: () =>
+        set(d, 'archived', !archived, enqueue('Dialogs.SetArchived', { conversation_id, archived: !archived })),
     },
     isTranslatable(d) && {
       icon: 'globe',

@@ -40,7 +40,9 @@ export function Discover({ tag }: { tag?: string }) {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const minor = isMinor();
-  const kinds = (Object.keys(strings.kinds) as Kind[]).filter((k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor));
+  const kinds = (Object.keys(strings.kinds) as Kind[]).filter(
+    (k) => k === 'TRIBE' || (k === 'CHANNEL' ? !tag : !minor),
+  );
   const kind = kinds.find((k) => k === chosen.value);
   const placed = !minor && kind !== 'CHANNEL';
   const sought: DiscoverRequest = { words: words.value, tag, kind, district: placed ? searchArea.value.district : '' };
@@ -142,7 +144,9 @@ function Results({ sought }: { sought: DiscoverRequest }) {
             {strings.tooOften}
           </p>
         )}
-        {list === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
+        {list === undefined && !connected.value && (
+          <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+        )}
         {(list === null || (list && !list.items.length && !list.page.cursor)) && (
           <EmptyState
             icon="search"

@@ -73,7 +73,10 @@ function ListingFields() {
         </label>
       </li>
       <li>
-        <RowLabel name={strings.ownDistrict} hint={own.district ? strings.ownDistrictIs(middle || '…') : strings.ownDistrictSays} />
+        <RowLabel
+          name={strings.ownDistrict}
+          hint={own.district ? strings.ownDistrictIs(middle || '…') : strings.ownDistrictSays}
+        />
         <button
           class="button little"
           aria-haspopup={own.district ? undefined : 'dialog'}

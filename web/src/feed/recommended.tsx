@@ -87,7 +87,8 @@ function List() {
     ({ what = {} }) =>
       !gone.value.includes(keyOf(what)) && !gone.value.includes(keyOf({ conversation_id: what.conversation_id })),
   );
-  if (!shown) return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
+  if (!shown)
+    return connected.value ? null : <EmptyState icon="clock" title={t.offline} says={ofTribes.needsConnection} />;
   if (!shown.length)
     return (
       <EmptyState icon="star" title={strings.nothing} says={strings.nothingSays}>

@@ -32,7 +32,11 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
         [p.username ? `@${p.username}` : strings.kind.PAGE, p.followers && t.followers(p.followers)],
       ]
     : f.kind === 'CHANNEL'
-      ? [toChat(id), <Avatar id={id} name={name} shape="group" size={52} />, [strings.kind.CHANNEL, t.subscribers(members)]]
+      ? [
+          toChat(id),
+          <Avatar id={id} name={name} shape="group" size={52} />,
+          [strings.kind.CHANNEL, t.subscribers(members)],
+        ]
       : [
           toTribe(id),
           <TribeAvatar tribe={f} size={52} />,

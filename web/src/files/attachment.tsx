@@ -12,7 +12,13 @@ export function Attachment(carrier: AttachmentProps) {
   const { content, conversation, message, sending } = carrier;
   const items = itemsOf(content);
   if (!items.length)
-    return content.voice ? <Voice {...carrier} /> : content.image ? <ViewOnceImage {...carrier} /> : <Document {...carrier} />;
+    return content.voice ? (
+      <Voice {...carrier} />
+    ) : content.image ? (
+      <ViewOnceImage {...carrier} />
+    ) : (
+      <Document {...carrier} />
+    );
   return (
     <>
       {layout(items, Boolean(captionOf(content))).rows.map((row, i, all) => (

@@ -22,7 +22,8 @@ export function formatPlayTime(ms = 0): string {
 export const decodeBase64 = (field = '') => Uint8Array.from(atob(field), (c) => c.charCodeAt(0));
 
 /** useBlur returns the address of what is shown until an image is there. */
-export const useBlur = (hash?: string) => useMemo(() => (hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined), [hash]);
+export const useBlur = (hash?: string) =>
+  useMemo(() => (hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined), [hash]);
 
 /** useObjectUrl returns an address for bytes that are here. */
 export function useObjectUrl(blob?: Blob): string | undefined {
@@ -52,7 +53,10 @@ export function useOutboxUrl(sending: OutboxItem | undefined, ref?: string): str
 export function uploadProgress({ id, parts = [] }: OutboxItem) {
   const sum = (some: typeof parts) => some.reduce((n, p) => n + p.bytes, 0);
   const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = progress.value[id] ?? { waits: true };
-  return { part: sent / sum(parts), says: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))) };
+  return {
+    part: sent / sum(parts),
+    says: waits ? strings.waits : strings.partOf(formatBytes(sent), formatBytes(sum(parts))),
+  };
 }
 
 /** ProgressRing shows how far an upload has come, around the button that cancels it. */

@@ -64,14 +64,22 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
     const photo = await toJpeg(side, side, (pen) =>
       pen.drawImage(image, left * side, top * side, width * side, height * side),
     );
-    if (photo) enqueueWithFiles('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
+    if (photo)
+      enqueueWithFiles('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
     else lastError.value = strings.noImage;
   };
   const percent = (n: number) => `${n * 100}%`;
   return (
     <Sheet title={strings.yourPhoto}>
       <form class="form scroll" onSubmit={save}>
-        <div class="crop" tabIndex={0} role="group" aria-label={strings.movePhoto} onPointerDown={drag} onKeyDown={keys}>
+        <div
+          class="crop"
+          tabIndex={0}
+          role="group"
+          aria-label={strings.movePhoto}
+          onPointerDown={drag}
+          onKeyDown={keys}
+        >
           <img
             src={src}
             alt=""

@@ -66,7 +66,13 @@ export function FileRow({ icon, name, says, does, sending, stop, act }: FileRowP
   );
 }
 
-export function Document({ content: { file }, conversation, message, sending, stop }: AttachmentProps & { stop?: boolean }) {
+export function Document({
+  content: { file },
+  conversation,
+  message,
+  sending,
+  stop,
+}: AttachmentProps & { stop?: boolean }) {
   const trouble = useSignal<FileError | undefined>(undefined);
   const tries = useSignal(0);
   const save = () =>

@@ -23,7 +23,11 @@ const posterSide = 1280;
 
 export async function inspectFile(file: File): Promise<PickedFile> {
   const url = URL.createObjectURL(file);
-  const found = imageTypes.test(file.type) ? inspectImage(url) : videoTypes.test(file.type) ? inspectVideo(url) : undefined;
+  const found = imageTypes.test(file.type)
+    ? inspectImage(url)
+    : videoTypes.test(file.type)
+      ? inspectVideo(url)
+      : undefined;
   const facts = await Promise.race([
     found?.catch(() => undefined),
     new Promise<undefined>((resolve) => setTimeout(resolve, decodeTimeout)),

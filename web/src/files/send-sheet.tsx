@@ -223,6 +223,10 @@ const FileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
   <li class="listed">
     <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={formatBytes(file.size)} />
     <Remove file={file} />
-    {unfit(file) ? <p class="small wrong">{unfit(file)}</p> : unshown && <p class="small soft">{strings.onlyAsDocument}</p>}
+    {unfit(file) ? (
+      <p class="small wrong">{unfit(file)}</p>
+    ) : (
+      unshown && <p class="small soft">{strings.onlyAsDocument}</p>
+    )}
   </li>
 );

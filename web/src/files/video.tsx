@@ -37,7 +37,11 @@ export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: stri
         onPlay={(e) => pauseOthers(e.currentTarget)}
       />
       <span role="status">
-        {why === 'failed' ? <span class="trouble">{strings.reconnecting}</span> : why && <FileErrorLabel trouble={why} />}
+        {why === 'failed' ? (
+          <span class="trouble">{strings.reconnecting}</span>
+        ) : (
+          why && <FileErrorLabel trouble={why} />
+        )}
       </span>
     </>
   );

@@ -18,7 +18,13 @@ const speeds = [1, 1.5, 2];
 /** speed is the same for all messages of a visit. */
 const speed = signal(1);
 
-export function Voice({ content: { voice = {} }, conversation, message, sending, stop }: AttachmentProps & { stop?: boolean }) {
+export function Voice({
+  content: { voice = {} },
+  conversation,
+  message,
+  sending,
+  stop,
+}: AttachmentProps & { stop?: boolean }) {
   const place = message && { ref: voice.media?.ref, conversation_id: conversation, seq: message.seq };
   const wanted = useSignal(false);
   const { url, trouble, again } = useFile(place, wanted.value ? '' : undefined);

@@ -67,7 +67,9 @@ export interface InviteResult {
 export async function invite(conversation_id: number, users: readonly string[]): Promise<InviteResult> {
   const directs = new Set([...dialogs.value.values()].map((d) => d.peer));
   const from = (user: string) =>
-    directs.has(user) ? 0 : (commonGroups(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
+    directs.has(user)
+      ? 0
+      : (commonGroups(user).find((d) => d.conversation_id !== conversation_id)?.conversation_id ?? 0);
   const ways = [...new Set(users.map(from))];
   const replies = ways.map((via) =>
     enqueue('Groups.Invite', { conversation_id, user_ids: users.filter((u) => from(u) === via), ...(via && { via }) }),

@@ -149,7 +149,14 @@ function formatSetting(setting: string, value: string): string {
   if (['name', 'announcement', 'description', 'rules', 'question', 'tags'].includes(setting)) return value;
   return (
     wordFor(
-      { true: strings.on, false: strings.off, MEMBER: t.everybody, ADMIN: t.admins, OWNER: t.onlyOwner, ...strings.values },
+      {
+        true: strings.on,
+        false: strings.off,
+        MEMBER: t.everybody,
+        ADMIN: t.admins,
+        OWNER: t.onlyOwner,
+        ...strings.values,
+      },
       value,
     ) ?? value
   );

@@ -175,7 +175,9 @@ function AutoDelete({ dialog: d }: { dialog: Dialog }) {
       kept.value = now;
     });
   };
-  const among = [...new Set([...periods, now])].map((s) => [s, s ? t.afterTime(formatDuration(s)) : t.neverDeleted] as const);
+  const among = [...new Set([...periods, now])].map(
+    (s) => [s, s ? t.afterTime(formatDuration(s)) : t.neverDeleted] as const,
+  );
   return (
     <Select
       name={t.autoDelete}

@@ -8,7 +8,10 @@ export interface GroupInvitation extends Invitation {
 }
 
 /** applyAction is what is left when the person has answered. */
-export function applyAction(invitations: readonly GroupInvitation[], { method, request }: Action): readonly GroupInvitation[] {
+export function applyAction(
+  invitations: readonly GroupInvitation[],
+  { method, request }: Action,
+): readonly GroupInvitation[] {
   if (method !== 'Groups.Join' && method !== 'Groups.Decline') return invitations;
   return invitations.filter((i) => i.conversation_id !== request.conversation_id);
 }

@@ -55,7 +55,9 @@ export function InviteLinks({ group }: { group: GetGroupResponse }) {
         {items.value?.map((l) => {
           const address = l.token && linkTo(conversation_id, l.token);
           const facts = [
-            l.max_uses ? strings.usedOf(formatNumber(l.uses ?? 0), formatNumber(l.max_uses)) : strings.used(formatNumber(l.uses ?? 0)),
+            l.max_uses
+              ? strings.usedOf(formatNumber(l.uses ?? 0), formatNumber(l.max_uses))
+              : strings.used(formatNumber(l.uses ?? 0)),
             l.until && strings.until(formatFutureTime(l.until)),
             l.needs_approval && strings.needsApproval,
             l.by !== me.value && nameOf(person(l.by!)),

@@ -20,7 +20,9 @@ export function Leave({ dialog: d }: { dialog: Dialog }) {
         </span>
       </li>
     );
-  return <ActionRow name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />;
+  return (
+    <ActionRow name={words.name} act={() => confirm(words.ask, words.says, words.name, () => end('Groups.Leave', d))} />
+  );
 }
 
 export function Dissolve({ dialog: d }: { dialog: Dialog }) {

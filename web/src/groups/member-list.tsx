@@ -136,7 +136,11 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
               tabIndex={-1}
               onClick={() =>
                 openSheet(
-                  inviteSheet(conversation_id, channel ? [] : people.map((m) => m.user_id!), group?.join_rule === 'OPEN'),
+                  inviteSheet(
+                    conversation_id,
+                    channel ? [] : people.map((m) => m.user_id!),
+                    group?.join_rule === 'OPEN',
+                  ),
                 )
               }
             >
@@ -153,7 +157,9 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
               class="wide"
               data-item
               tabIndex={-1}
-              onClick={async () => openSheet((await import('../assistant/group.tsx')).addAssistantSheet(conversation_id, absent))}
+              onClick={async () =>
+                openSheet((await import('../assistant/group.tsx')).addAssistantSheet(conversation_id, absent))
+              }
             >
               <i class="face add">
                 <Icon name="ask" />

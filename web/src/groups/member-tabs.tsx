@@ -66,7 +66,9 @@ export function MemberTabs({
       {part === 'requests' && (
         <Lazy load={() => import('./requests.tsx')} what="JoinRequests" props={{ group: now! }} />
       )}
-      {part === 'links' && <Lazy load={() => import('./invite-links.tsx')} what="InviteLinks" props={{ group: now! }} />}
+      {part === 'links' && (
+        <Lazy load={() => import('./invite-links.tsx')} what="InviteLinks" props={{ group: now! }} />
+      )}
       {part === 'roles' && <Lazy load={() => import('./roles.tsx')} what="CustomRoles" props={{ group: now! }} />}
       {part === 'rules' && <Rules dialog={d} group={group} />}
       {part === 'removed' && <RemovedMembers conversation={d.conversation_id!} />}

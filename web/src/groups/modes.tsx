@@ -11,7 +11,8 @@ import { t } from '../i18n/all.ts';
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
   const { info } = d; // There is none if the person has blocked the other one.
-  const show = (next: DialogInfo) => updateDialog(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
+  const show = (next: DialogInfo) =>
+    updateDialog(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
   const discreet = (on: boolean) => {
     show({ discreet: on });
     enqueue('Modes.SetDiscreet', { conversation_id, on }).catch(scheduleSync);
@@ -42,7 +43,10 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
 export function Hide({ dialog: d, name }: { dialog: Dialog; name: string }) {
   const conversation_id = d.conversation_id!;
   const hide = (hidden: boolean) => {
-    updateDialog(conversation_id, (old) => ({ ...old, settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) } }));
+    updateDialog(conversation_id, (old) => ({
+      ...old,
+      settings: { ...old.settings, hidden, ...(hidden && { pinned: 0 }) },
+    }));
     enqueue('Dialogs.SetHidden', { conversation_id, hidden }).catch(scheduleSync);
   };
   return <Switch name={name} hint={t.hideSays} on={Boolean(d.settings?.hidden)} set={hide} />;

@@ -59,13 +59,13 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
     e.preventDefault();
     busy.value = true;
     const request = { conversation_id, name, allows, denies };
-    (old.id ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id }) : enqueue('Groups.CreateRole', request)).then(
-      closeSheet,
-      (no: Error) => {
-        busy.value = false;
-        refused.value = no.message;
-      },
-    );
+    (old.id
+      ? enqueue('Groups.ChangeRole', { ...request, role_id: old.id })
+      : enqueue('Groups.CreateRole', request)
+    ).then(closeSheet, (no: Error) => {
+      busy.value = false;
+      refused.value = no.message;
+    });
   };
   const remove = () =>
     confirm(

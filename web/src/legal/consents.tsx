@@ -33,7 +33,8 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
 }
 
-const ofNearby = ({ purpose }: ConsentItem) => purpose === nearby || purpose === encountersPurpose || purpose === 'interests';
+const ofNearby = ({ purpose }: ConsentItem) =>
+  purpose === nearby || purpose === encountersPurpose || purpose === 'interests';
 const forAdults = (c: ConsentItem) =>
   ofNearby(c) || ['listed_page', 'recommendations', 'improve_assistants'].includes(c.purpose ?? '');
 
@@ -57,7 +58,9 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
 );
 
 export function Consents() {
-  const asked = consents.value.filter((c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given); // What is given can always be withdrawn.
+  const asked = consents.value.filter(
+    (c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given,
+  ); // What is given can always be withdrawn.
   if (!asked.length) return null;
   const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
     void (

@@ -181,7 +181,11 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
         )}
         <button
           class="button little bad"
-          onClick={() => void import('../accounts/credentials.ts').then((m) => m.withReauthentication(() => openSheet(DeleteAccount)))}
+          onClick={() =>
+            void import('../accounts/credentials.ts').then((m) =>
+              m.withReauthentication(() => openSheet(DeleteAccount)),
+            )
+          }
         >
           {strings.deleteAccount}
         </button>

@@ -16,6 +16,8 @@ test('neighbours across the date line are drawn side by side', () => {
   expect([Math.round(x), Math.abs(Math.round(y))]).toEqual([111, 0]);
   expect(Math.round(offset(north(0), north(200))[1])).toBe(-200);
   expect(
-    Math.round(distanceMetres({ latitude: 48.8566, longitude: 2.3522 }, { latitude: 51.5074, longitude: -0.1278 }) / 1000),
+    Math.round(
+      distanceMetres({ latitude: 48.8566, longitude: 2.3522 }, { latitude: 51.5074, longitude: -0.1278 }) / 1000,
+    ),
   ).toBe(344);
 });

@@ -15,7 +15,9 @@ export const sendPolicy = { pace: 5500, soonest: 10_000, apart: 10, latest: 60_0
 export function isDue(last: SentPoint | undefined, next: SentPoint): boolean {
   if (!last || next.at < last.at) return true;
   const passed = next.at - last.at;
-  return passed >= (distanceMetres(last.point, next.point) >= sendPolicy.apart ? sendPolicy.soonest : sendPolicy.latest);
+  return (
+    passed >= (distanceMetres(last.point, next.point) >= sendPolicy.apart ? sendPolicy.soonest : sendPolicy.latest)
+  );
 }
 
 /** formatPoint is a point as map apps read it. Five digits are a metre. */

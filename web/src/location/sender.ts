@@ -86,7 +86,8 @@ function waits(item: Item): boolean {
 async function report() {
   const urgent = !locationError.value && reported.value.some(waits);
   if (!reported.value.length) locationError.value = undefined;
-  if (asked.running || !reported.value.length || (!urgent && Math.abs(Date.now() - asked.at) < sendPolicy.soonest)) return;
+  if (asked.running || !reported.value.length || (!urgent && Math.abs(Date.now() - asked.at) < sendPolicy.soonest))
+    return;
   asked.running = true;
   const point = await locate().catch((why: Failure) => {
     locationError.value = why;

@@ -58,7 +58,8 @@ export function meetupMenu(at: MenuAnchor, back: HTMLElement, live: MeetupState)
     strings.manage,
     [
       g.organises && { icon: 'write', name: strings.editEvent, act: () => void form().then((m) => m.change(live)) },
-      g.organises && isActive(g) && { icon: 'clock', name: strings.move, act: () => void form().then((m) => m.reschedule(live)) },
+      g.organises &&
+        isActive(g) && { icon: 'clock', name: strings.move, act: () => void form().then((m) => m.reschedule(live)) },
       g.may_cancel &&
         isActive(g) && {
           icon: 'block',

@@ -83,7 +83,8 @@ function Attendees({ g: first, renew }: MeetupState) {
         {checksIn(g) ? (
           <CheckInForm g={g} does={does} />
         ) : (
-          g.organises && isActive(g) && <p class="small faint">{strings.checkInFrom(formatStart(g.starts_at! - early))}</p>
+          g.organises &&
+          isActive(g) && <p class="small faint">{strings.checkInFrom(formatStart(g.starts_at! - early))}</p>
         )}
         <div role="status">
           {outcome.value && (
@@ -102,7 +103,8 @@ function Attendees({ g: first, renew }: MeetupState) {
                 state.value = s;
               }}
             >
-              {strings.lists[s]} {s !== 'REMOVED_BY_ORGANISER' && <span class="num">{formatNumber(counted(g, s)!)}</span>}
+              {strings.lists[s]}{' '}
+              {s !== 'REMOVED_BY_ORGANISER' && <span class="num">{formatNumber(counted(g, s)!)}</span>}
             </button>
           ))}
         </div>
@@ -204,7 +206,9 @@ function List({ g, state, does }: { g: MeetupItem; state: State; does: RunAction
         <p class="small faint">{strings.notAllListed}</p>
       ) : (
         !people.length &&
-        (list !== undefined || !connected.value) && <p class="small faint">{list === undefined ? t.offline : strings.nobody}</p>
+        (list !== undefined || !connected.value) && (
+          <p class="small faint">{list === undefined ? t.offline : strings.nobody}</p>
+        )
       )}
     </div>
   );

@@ -84,10 +84,20 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
         <footer class="ends">
           {path ? (
             <>
-              <button key="end" class="button bad" disabled={!connected.value} onClick={does('Calendars.Close', strings.ended)}>
+              <button
+                key="end"
+                class="button bad"
+                disabled={!connected.value}
+                onClick={does('Calendars.Close', strings.ended)}
+              >
                 {strings.endCalendar}
               </button>
-              <button key="new" class="button" disabled={!connected.value} onClick={does('Calendars.Open', strings.renewed)}>
+              <button
+                key="new"
+                class="button"
+                disabled={!connected.value}
+                onClick={does('Calendars.Open', strings.renewed)}
+              >
                 {strings.newAddress}
               </button>
             </>

@@ -258,7 +258,12 @@ function AttendeeSummary({ g, renew }: MeetupState) {
   if (g.cancelled || (isOver(g) && !going)) return null;
   const more = isOver(g)
     ? joinWithDots(arrived && strings.arrived(arrived))
-    : joinWithDots(seatsLabel(g), waiting && strings.waiting(waiting), maybe && strings.maybe(maybe), arrived && strings.arrived(arrived));
+    : joinWithDots(
+        seatsLabel(g),
+        waiting && strings.waiting(waiting),
+        maybe && strings.maybe(maybe),
+        arrived && strings.arrived(arrived),
+      );
   const said = (
     <>
       {people?.length ? (
@@ -296,7 +301,10 @@ function Tools({ g, renew }: MeetupState) {
     const [at, back] = [menuPosition(e), e.currentTarget as HTMLElement];
     void import('./actions.tsx').then((m) => m[which](at, back, { g, renew }));
   };
-  const [lists, changes] = [g.organises && !g.cancelled, (g.organises || g.may_cancel) && (isActive(g) || g.dates! > 1)];
+  const [lists, changes] = [
+    g.organises && !g.cancelled,
+    (g.organises || g.may_cancel) && (isActive(g) || g.dates! > 1),
+  ];
   if (!isActive(g) && !lists && !changes) return null;
   return (
     <p class="acts">

@@ -145,8 +145,13 @@ export function change({ g, renew }: MeetupState) {
   ));
 }
 
-export function reschedule({ g: { conversation_id = 0, seq, date, zone = 'UTC', starts_at = 0, ends_at = 0 }, renew }: MeetupState) {
-  const old = isKnownZone(zone) ? { starts: wallTime(starts_at, zone), ends: wallTime(ends_at, zone) } : { starts: '', ends: '' };
+export function reschedule({
+  g: { conversation_id = 0, seq, date, zone = 'UTC', starts_at = 0, ends_at = 0 },
+  renew,
+}: MeetupState) {
+  const old = isKnownZone(zone)
+    ? { starts: wallTime(starts_at, zone), ends: wallTime(ends_at, zone) }
+    : { starts: '', ends: '' };
   const times = signal(old);
   const save = () => enqueue('Meetups.Move', { conversation_id, seq, date, ...times.value }).then(renew);
   openSheet(() => (

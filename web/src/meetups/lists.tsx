@@ -108,7 +108,10 @@ export function TribeEvents({
       {recent.value ? (
         <Recent conversation={conversation} />
       ) : (
-        <UpcomingList conversation={conversation} says={organises ? strings.announceFirst : member ? undefined : strings.joinToSee} />
+        <UpcomingList
+          conversation={conversation}
+          says={organises ? strings.announceFirst : member ? undefined : strings.joinToSee}
+        />
       )}
     </>
   );
@@ -164,7 +167,8 @@ function Recent({ conversation: conversation_id }: { conversation: number }) {
 export function MyEvents() {
   const [{ value: all }] = useQuery(
     async () => (await call('Meetups.Mine', {})).meetups ?? [],
-    (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || affectsMeetup(event, event.conversation),
+    (event) =>
+      event.type === 'ActivityChanged' || event.type === 'DialogLeft' || affectsMeetup(event, event.conversation),
   );
   return (
     <>

@@ -54,7 +54,8 @@ export function DateBadge({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; 
 }
 
 /** seatsLabel says how many seats are left, if they are limited. */
-export const seatsLabel = (g: MeetupItem) => (isFull(g) ? strings.full : g.seats ? strings.seatsLeft(g.seats - (g.going ?? 0)) : '');
+export const seatsLabel = (g: MeetupItem) =>
+  isFull(g) ? strings.full : g.seats ? strings.seatsLeft(g.seats - (g.going ?? 0)) : '';
 
 /** statusLabel is what matters most to this reader about a date. */
 export function statusLabel(g: MeetupItem): string {
@@ -63,8 +64,14 @@ export function statusLabel(g: MeetupItem): string {
   if (isOver(g)) return joinWithDots(strings.over, going && strings.went(going));
   if (state === 'WAITING') return joinWithDots(strings.full, strings.youWait(place));
   if (state === 'REMOVED_BY_ORGANISER') return strings.turnedAway;
-  const own = g.organises ? strings.youOrganise : state === 'GOING' ? strings.youGo : state === 'MAYBE' && strings.youMay;
-  return own ? joinWithDots(own, going && strings.going(going)) : joinWithDots(going ? strings.going(going) : strings.nobodyYet, seatsLabel(g));
+  const own = g.organises
+    ? strings.youOrganise
+    : state === 'GOING'
+      ? strings.youGo
+      : state === 'MAYBE' && strings.youMay;
+  return own
+    ? joinWithDots(own, going && strings.going(going))
+    : joinWithDots(going ? strings.going(going) : strings.nobodyYet, seatsLabel(g));
 }
 
 interface RowProps {

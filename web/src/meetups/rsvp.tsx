@@ -67,7 +67,8 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
     if (to === state && (sending || e.detail > 1)) return; // A double click does not take the answer back.
     const act = () => void send({ state: to === state ? undefined : to });
     if (state === 'GOING' && queued) confirm(strings.giveUpPlace, strings.giveUpPlaceSays, strings.leaveList, act);
-    else if (state === 'GOING' && seated && g.seats) confirm(strings.giveUpSeat, strings.giveUpSeatSays, strings.giveUp, act);
+    else if (state === 'GOING' && seated && g.seats)
+      confirm(strings.giveUpSeat, strings.giveUpSeatSays, strings.giveUp, act);
     else act();
   };
   const want = (change: Rsvp, tell: unknown) => {

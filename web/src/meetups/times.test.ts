@@ -34,7 +34,10 @@ test('the time at the meetup is said only if its clocks differ, and its day only
   expect(formatRangeInZone(evening, 'Europe/Paris')).toBeUndefined();
   expect(formatRangeInZone(evening, 'Europe/London')).toBe('19:30 – 21:00');
   expect(plain(formatRangeInZone(evening, 'Asia/Tokyo'))).toBe('Sun 14 Mar 19:30 – 21:00');
-  expect([isKnownZone('Mars/Olympus'), formatRangeInZone({ ...evening, zone: 'Mars/Olympus' }, 'UTC')]).toEqual([false, undefined]);
+  expect([isKnownZone('Mars/Olympus'), formatRangeInZone({ ...evening, zone: 'Mars/Olympus' }, 'UTC')]).toEqual([
+    false,
+    undefined,
+  ]);
 });
 
 test('the end moves with the start, also through a year that is typed digit by digit', () => {

@@ -89,7 +89,8 @@ export function formatRange({ starts_at = 0, ends_at = 0 }: TimeRange, zone = ow
 /** formatRangeInZone is the span on the clocks of the meetup, if these show something else than the reader's. */
 export function formatRangeInZone(g: TimeRange, own = ownZone()): string | undefined {
   const { starts_at = 0, ends_at = 0, zone = 'UTC' } = g;
-  if (!isKnownZone(zone) || [starts_at, ends_at].every((at) => wallTime(at, zone) === wallTime(at, own))) return undefined;
+  if (!isKnownZone(zone) || [starts_at, ends_at].every((at) => wallTime(at, zone) === wallTime(at, own)))
+    return undefined;
   return formatRange(g, zone, wallTime(starts_at, zone).slice(0, 10) !== wallTime(starts_at, own).slice(0, 10));
 }
 

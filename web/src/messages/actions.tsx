@@ -31,7 +31,8 @@ type Permission = 'send' | 'invite' | 'change_info' | 'pin';
 /** may says whether the person may do something in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
   if (d.peer) return d.side !== 'CLOSED';
-  if (d.info?.custom_rights) return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
+  if (d.info?.custom_rights)
+    return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
   const least = d.info?.permissions?.[act] ?? (act === 'pin' || act === 'change_info' ? 'ADMIN' : 'MEMBER');
   return rank[d.info?.role ?? 'MEMBER'] >= rank[least];
 }
@@ -76,7 +77,11 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.profileOf(nameOf(person(message.by))),
         act: () => void openPerson(message.by!),
       },
-    tellsReaders(d, message) && { icon: 'read', name: t.who.reads, act: () => void openParticipants('reads', d, message) },
+    tellsReaders(d, message) && {
+      icon: 'read',
+      name: t.who.reads,
+      act: () => void openParticipants('reads', d, message),
+    },
     hasReactions(conversation, seq) && {
       icon: 'smile',
       name: t.who.reactions,

@@ -93,7 +93,12 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         <Poll dialog={d} message={message} />
       ) : body.content.location || body.content.live ? (
         <div class="located">
-          <Lazy load={place} what="LocationMessage" props={{ content: body.content, conversation, seq: message.seq }} quiet />
+          <Lazy
+            load={place}
+            what="LocationMessage"
+            props={{ content: body.content, conversation, seq: message.seq }}
+            quiet
+          />
         </div>
       ) : body.content.shared_post && trusted ? (
         <div class="located handing">
@@ -109,7 +114,12 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           <Lazy
             load={loadTranslationView}
             what="MessageTranslation"
-            props={{ conversation, seq: message.seq, content: message.body.content!, chosen: isRequested(d, message.seq) }}
+            props={{
+              conversation,
+              seq: message.seq,
+              content: message.body.content!,
+              chosen: isRequested(d, message.seq),
+            }}
             quiet
           />
         )}

@@ -68,7 +68,12 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </p>
       )}
       {d.info?.type === 'GROUP' && !d.info.large && (
-        <Lazy load={() => import('../groups/blocked-notice.tsx')} what="BlockedMemberNotice" props={{ dialog: d }} quiet />
+        <Lazy
+          load={() => import('../groups/blocked-notice.tsx')}
+          what="BlockedMemberNotice"
+          props={{ dialog: d }}
+          quiet
+        />
       )}
       {d.info?.protected && (
         <p class="kept small soft">
@@ -82,7 +87,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           {t.deletesAfter(formatDuration(seconds))}
         </p>
       ) : null}
-      {isRequested(d) && isTranslatable(d) && <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />}
+      {isRequested(d) && isTranslatable(d) && (
+        <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
+      )}
       <History key={conversation} dialog={d} seq={seq} />
       <TypingIndicator dialog={d} />
       {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}

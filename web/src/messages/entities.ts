@@ -48,7 +48,10 @@ export function splitIntoMessages(written: RichText, longest: number): RichText[
   const blank = Math.max(text.lastIndexOf('\n', longest), text.lastIndexOf(' ', longest));
   const pair = text.codePointAt(longest - 1)! > 0xffff; // A character of two units stays whole.
   const at = blank > longest / 2 ? blank : longest - Number(pair);
-  return [trimmed(replace(written, at, text.length, '')), ...splitIntoMessages(trimmed(replace(written, 0, at, '')), longest)];
+  return [
+    trimmed(replace(written, at, text.length, '')),
+    ...splitIntoMessages(trimmed(replace(written, 0, at, '')), longest),
+  ];
 }
 
 /** mentionQuery returns the name that the person has begun after an @, and where that is. Chinese has no blank before it. */

@@ -13,7 +13,9 @@ type HashtagLink = (tag: string) => string;
 export function MessageText({ said, tagged }: { said: Said; tagged?: HashtagLink }) {
   const text = said.text ?? '';
   return (
-    <span class={isEmoji(text) ? 'words big' : 'words'}>{renderSpans(text, 0, text.length, spansOf(said), tagged)}</span>
+    <span class={isEmoji(text) ? 'words big' : 'words'}>
+      {renderSpans(text, 0, text.length, spansOf(said), tagged)}
+    </span>
   );
 }
 

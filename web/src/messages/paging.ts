@@ -4,7 +4,17 @@
 import type { Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { Event } from '../api/types.gen.ts';
-import { applyEvent, firstSeq, fromPage, lastSeq, messagesOf, appendPage, prependPage, type Log, type Page } from '../store/log.ts';
+import {
+  applyEvent,
+  firstSeq,
+  fromPage,
+  lastSeq,
+  messagesOf,
+  appendPage,
+  prependPage,
+  type Log,
+  type Page,
+} from '../store/log.ts';
 import { onEvent, pageSize } from '../store/sync.ts';
 import { fetchPolls } from './polls.ts';
 import { fetchReactions } from './reactions.tsx';

@@ -84,7 +84,17 @@ export const asMessage = (content: Content, at: number) =>
   ({ type: 'MessageSent', seq: 0, at, by: me.value, body: { content } }) as Message;
 
 /** PollFooter says how many have voted, and until when one can. Who voted for what is one tap away. */
-function PollFooter({ dialog: d, message, poll, over }: { dialog: Dialog; message: Message; poll: PollItem; over: boolean }) {
+function PollFooter({
+  dialog: d,
+  message,
+  poll,
+  over,
+}: {
+  dialog: Dialog;
+  message: Message;
+  poll: PollItem;
+  over: boolean;
+}) {
   const voters = poll.result?.voters ?? 0;
   const ends = over ? t.pollClosed : poll.closes_at ? t.closesAt(formatFutureTime(poll.closes_at)) : '';
   const open = voters > 0 && !poll.anonymous && d.info && (!hasPosts(d) || isAdmin(d));

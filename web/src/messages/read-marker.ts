@@ -41,7 +41,9 @@ async function tell() {
     if (!seq) continue;
     try {
       const { unread, mentions } = await call('Receipts.MarkRead', { conversation_id: conversation, seq });
-      updateDialog(conversation, (d) => (d.state?.read === seq ? { ...d, state: { ...d.state, unread, mentions } } : d));
+      updateDialog(conversation, (d) =>
+        d.state?.read === seq ? { ...d, state: { ...d.state, unread, mentions } } : d,
+      );
       if (info?.type === 'CHANNEL') {
         await call('Channels.View', { conversation_id: conversation, seq });
         refreshViewCounts(conversation);

@@ -67,7 +67,9 @@ describe('a link', () => {
   it('names its host only if nobody can take it for another', () => {
     const plain = ['https://a.b', 'HTTP://A.b:81/c', 'https://a.b?c'];
     expect(
-      [...plain, 'https://bank.example@a.b/', 'https://b\u0430nk.example'].filter((url) => matchesHost(url, hostOf(url)!)),
+      [...plain, 'https://bank.example@a.b/', 'https://b\u0430nk.example'].filter((url) =>
+        matchesHost(url, hostOf(url)!),
+      ),
     ).toEqual(plain);
     expect(['javascript://a.b/%0aalert(1)', 'https://['].map(hostOf)).toEqual([undefined, undefined]);
   });

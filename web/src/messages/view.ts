@@ -23,7 +23,16 @@ import { applyViewport, firstUnread, type ReadState } from './read-state.ts';
 import { isPageActive, markSeen } from './read-marker.ts';
 import { Scroller } from './scroller.ts';
 import type { UnreadRange } from './message-groups.tsx';
-import { between, messagesInWindow, lastOf, maxMessagesFor, screens, slideWindow, step, type Window } from './window.ts';
+import {
+  between,
+  messagesInWindow,
+  lastOf,
+  maxMessagesFor,
+  screens,
+  slideWindow,
+  step,
+  type Window,
+} from './window.ts';
 
 /** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first image. */
 const screenful = () => Math.ceil((innerHeight - aroundThem) / shortest);
@@ -165,7 +174,13 @@ export class HistoryView {
     const sight = this.page.look(this.atNow(), scrolled);
     const looks = this.looks();
     const unread = this.unread();
-    const { is } = (this.reader = applyViewport(this.reader, sight, looks, unread, messagesOf(this.log()).at(-1)?.seq ?? 0));
+    const { is } = (this.reader = applyViewport(
+      this.reader,
+      sight,
+      looks,
+      unread,
+      messagesOf(this.log()).at(-1)?.seq ?? 0,
+    ));
     this.far.value = !this.atNow() || this.page.below() > this.page.box.clientHeight / 2;
     this.past.value = is === 'visiting' && unread < (sight.first || Infinity);
     if (!looks || !sight.last || is === 'visiting') return;

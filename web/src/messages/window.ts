@@ -14,7 +14,8 @@ export const screens = 2;
 /** maxMessagesFor is how many messages the page holds if a screen has room for so many. With fewer, a tall screen would want more at both ends for ever. */
 export const maxMessagesFor = (screenful: number) => Math.max(240, step + (2 * screens + 3) * screenful);
 
-export const messagesInWindow = (log: Log, { from, to }: Window) => messagesOf(log).filter((m) => m.seq >= from && m.seq <= to);
+export const messagesInWindow = (log: Log, { from, to }: Window) =>
+  messagesOf(log).filter((m) => m.seq >= from && m.seq <= to);
 
 /** lastOf is the window with so many of the newest messages. */
 export const lastOf = (rows: Message[], count: number): Window => ({ from: rows.at(-count)?.seq ?? 0, to: Infinity });

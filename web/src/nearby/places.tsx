@@ -12,7 +12,16 @@ import { toChat, toTribe } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
 import { formatFutureTime, t } from '../i18n/all.ts';
 import { setLocationError, position, locationError } from './locate.ts';
-import { fetchPlaces, mergeSpots, keyOf, distanceKm, fetchListings, type Point, type Spot, type Spots } from './spots.ts';
+import {
+  fetchPlaces,
+  mergeSpots,
+  keyOf,
+  distanceKm,
+  fetchListings,
+  type Point,
+  type Spot,
+  type Spots,
+} from './spots.ts';
 import { strings } from './strings.ts';
 
 /** here is where the browser was when the person last asked for places near them, or the town that they have chosen. It is stored nowhere. */
@@ -68,7 +77,10 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
       const places = fetchPlaces(from, grid.districts(from), pages.value, (district, cursor) =>
         call('Places.Around', { district, cursor }),
       );
-      const all = mergeSpots(from, await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]));
+      const all = mergeSpots(
+        from,
+        await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]),
+      );
       return { from, ...all, partial };
     };
     void look()
@@ -205,7 +217,9 @@ export const SpotAvatar = ({ of: p, size }: { of: Spot; size: number }) =>
 
 /** howFar is the most that it can be, for what has only an area. */
 const howFar = (from: Point, p: Spot) =>
-  p.within ? strings.atMost(formatDistance(Math.ceil(distanceKm(from, p) + p.within))) : formatDistance(Math.max(0.01, distanceKm(from, p)));
+  p.within
+    ? strings.atMost(formatDistance(Math.ceil(distanceKm(from, p) + p.within)))
+    : formatDistance(Math.max(0.01, distanceKm(from, p)));
 
 /** spotSubtitle says when, for an event. */
 export const spotSubtitle = ({ type, members = 0, starts_at }: Spot) =>

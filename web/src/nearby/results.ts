@@ -9,7 +9,10 @@ export interface NearbyResults {
 }
 
 /** find asks for so many pages from the first on. People come and go between two pages, so somebody may be in both. */
-export async function find(pages: number, ask: (cursor: string) => Promise<FindNearbyResponse>): Promise<NearbyResults> {
+export async function find(
+  pages: number,
+  ask: (cursor: string) => Promise<FindNearbyResponse>,
+): Promise<NearbyResults> {
   const people = new Map<string, NearbyPerson>();
   let cursor = '';
   do {

@@ -81,7 +81,9 @@ export function mergeSpots(from: Point, all: readonly Spots[]): Spots {
   const places = [...new Map(all.flatMap((some) => some.places).map((p) => [keyOf(p), p])).values()];
   places.sort(
     (a, b) =>
-      distanceKm(from, a) - distanceKm(from, b) || (a.starts_at ?? 0) - (b.starts_at ?? 0) || a.conversation_id! - b.conversation_id!,
+      distanceKm(from, a) - distanceKm(from, b) ||
+      (a.starts_at ?? 0) - (b.starts_at ?? 0) ||
+      a.conversation_id! - b.conversation_id!,
   );
   return { places, more: all.some((some) => some.more) };
 }

@@ -63,7 +63,9 @@ effect(() => {
 });
 
 /** reporting says that this device says where they are. Only then is the browser asked without a press. */
-export const reporting = computed(() => Boolean(connected.value && nearby.value?.here && fresh.value.has(nearby.value)));
+export const reporting = computed(() =>
+  Boolean(connected.value && nearby.value?.here && fresh.value.has(nearby.value)),
+);
 
 effect(() => {
   if (reporting.value) import('./tracking.ts').catch(() => {});

@@ -63,7 +63,8 @@ async function showHere(minutes: () => number, wanted = () => true) {
 
 export function locationErrorMessage(): string {
   const no = locationError.value;
-  if (typeof no === 'object') return no.code === 'lost' || no.code === 'unknown' ? strings.troubles.noAnswer : no.message;
+  if (typeof no === 'object')
+    return no.code === 'lost' || no.code === 'unknown' ? strings.troubles.noAnswer : no.message;
   if (
     !no ||
     no === 'dropped' ||

@@ -21,7 +21,8 @@ const openNaming = async (id: string) => openSheet((await import('./contact-name
 
 export function PersonActions({ id }: { id: string }) {
   const { contact_name, blocked } = person(id);
-  if (isAssistant(id)) return <Lazy load={() => import('../assistant/group.tsx')} what="AssistantDetails" props={{ id }} quiet />;
+  if (isAssistant(id))
+    return <Lazy load={() => import('../assistant/group.tsx')} what="AssistantDetails" props={{ id }} quiet />;
   return (
     <>
       {!blocked && <Friendship id={id} />}

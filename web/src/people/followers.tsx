@@ -62,7 +62,11 @@ const listing = (user_id: string, which: ListKind) => () => {
   return (
     <Sheet
       title={
-        which === 'Followers' ? strings.followersTitle : own ? strings.followedTitle : strings.followedBy(nameOf(person(user_id)))
+        which === 'Followers'
+          ? strings.followersTitle
+          : own
+            ? strings.followedTitle
+            : strings.followedBy(nameOf(person(user_id)))
       }
     >
       <div class="scroll">
@@ -113,7 +117,10 @@ export const FollowRequests = () => (
           >
             {strings.accept}
           </button>
-          <button class="button little" onClick={() => void followRequests.does('Pages.Decline', { user_id }).catch(() => {})}>
+          <button
+            class="button little"
+            onClick={() => void followRequests.does('Pages.Decline', { user_id }).catch(() => {})}
+          >
             {t.decline}
           </button>
         </PersonRow>

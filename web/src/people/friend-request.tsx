@@ -60,7 +60,11 @@ export const friendRequestSheet = (id: string) => () => {
     <Sheet title={strings.askFriend}>
       <form class="form" onSubmit={(e) => void ask(e)}>
         <p class="soft">
-          {way === 'NEVER' ? strings.noNewFriends(name) : questions.length ? strings.hasQuestions(name) : strings.askSays(name)}
+          {way === 'NEVER'
+            ? strings.noNewFriends(name)
+            : questions.length
+              ? strings.hasQuestions(name)
+              : strings.askSays(name)}
         </p>
         {questions.map((q, i) => (
           <label key={q} class="asked">

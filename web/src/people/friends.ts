@@ -49,7 +49,8 @@ export const friendPolicy = userResource<FriendRulesResponse | undefined>({
   ask: (call) => call('Friends.Rules', { user_id: me.value }),
 });
 
-export const friendPolicyOf = ({ rule }: FriendRulesResponse): FriendPolicy => (rule && rule !== 'RULE_UNSPECIFIED' ? rule : 'CONFIRM');
+export const friendPolicyOf = ({ rule }: FriendRulesResponse): FriendPolicy =>
+  rule && rule !== 'RULE_UNSPECIFIED' ? rule : 'CONFIRM';
 
 /** These show at once what they do. If the server refuses, the page shows its sentence. */
 export function accept(user_id: string) {

@@ -18,7 +18,8 @@ export function Friendship({ id }: { id: string }) {
   const name = nameOf(person(id));
   const request = pendingFriends.value.find((r) => r.user_id === id);
   if (person(id).friend) {
-    const end = () => confirm(strings.endFriendshipAsk(name), strings.endFriendshipSays, strings.endFriendship, () => remove(id));
+    const end = () =>
+      confirm(strings.endFriendshipAsk(name), strings.endFriendshipSays, strings.endFriendship, () => remove(id));
     return (
       <>
         <FriendshipStatus says={strings.areFriends} act={strings.endFriendship} does={end} />
@@ -26,7 +27,8 @@ export function Friendship({ id }: { id: string }) {
       </>
     );
   }
-  if (request?.sent) return <FriendshipStatus says={strings.youAsked} act={strings.takeBack} does={() => withdraw(id)} />;
+  if (request?.sent)
+    return <FriendshipStatus says={strings.youAsked} act={strings.takeBack} does={() => withdraw(id)} />;
   if (request) return <IncomingRequest request={request} name={name} />;
   return (
     <li>
@@ -49,12 +51,25 @@ const FriendshipStatus = ({ says, act, does }: { says: string; act: string; does
 );
 
 /** IncomingRequest is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
-function IncomingRequest({ request: { user_id = '', text, answers = [] }, name }: { request: PendingFriend; name: string }) {
+function IncomingRequest({
+  request: { user_id = '', text, answers = [] },
+  name,
+}: {
+  request: PendingFriend;
+  name: string;
+}) {
   const [sought] = useState(hasInteracted);
   const agree = () =>
     sought
       ? accept(user_id)
-      : confirm(strings.wantsFriend(name), strings.friendsSee, strings.accept, () => accept(user_id), undefined, 'main');
+      : confirm(
+          strings.wantsFriend(name),
+          strings.friendsSee,
+          strings.accept,
+          () => accept(user_id),
+          undefined,
+          'main',
+        );
   return (
     <li class="wants">
       <Icon name="people" />

@@ -16,7 +16,14 @@ import { blocked, BlockedUsers } from './blocked.tsx';
 import { friendPolicy, friendPolicyOf } from './friends.ts';
 import { HiddenChats } from './hidden.tsx';
 import { ruleSheet } from './rule.tsx';
-import { contactActions, ruleFor, visibilityActions, sharesReadReceipts, type RuleAudience, type PrivacyAction } from './rules.ts';
+import {
+  contactActions,
+  ruleFor,
+  visibilityActions,
+  sharesReadReceipts,
+  type RuleAudience,
+  type PrivacyAction,
+} from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
 import { strings as ofRights } from '../legal/strings.ts';
 import { FrequentSetting } from '../search/frequent.tsx';

@@ -10,7 +10,8 @@ import { incomingFriendRequests } from './pending-friends.ts';
 const askers = signal<ReadonlyMap<string, readonly number[]>>(new Map());
 
 /** isUnacceptedRequester says whether somebody has asked, and the person has agreed to nothing. */
-export const isUnacceptedRequester = (user: string) => Boolean(askers.value.get(user)?.every((group) => !dialogs.value.has(group)));
+export const isUnacceptedRequester = (user: string) =>
+  Boolean(askers.value.get(user)?.every((group) => !dialogs.value.has(group)));
 
 export function recordRequesters(all: readonly { user_id?: string; group?: number }[]) {
   const news = all.filter(({ user_id, group = 0 }) => !askers.peek().get(user_id!)?.includes(group));

@@ -2,7 +2,10 @@
 
 import type { ApiError } from '../api/socket.ts';
 
-export type Availability = { is: 'empty' | 'mine' | 'free' | 'taken' } | { is: 'wrong'; why: string } | { is: 'unknown' }; // There is no connection.
+export type Availability =
+  | { is: 'empty' | 'mine' | 'free' | 'taken' }
+  | { is: 'wrong'; why: string }
+  | { is: 'unknown' }; // There is no connection.
 
 /** checkUsername asks who has a name. */
 export async function checkUsername(

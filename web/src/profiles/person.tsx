@@ -34,7 +34,11 @@ export function Person({ id }: { id: string }) {
               {t.changeProfile}
             </button>
           ) : (
-            <button class="button main" disabled={!direct && !connected.value} onClick={leave(() => void openDirect(id))}>
+            <button
+              class="button main"
+              disabled={!direct && !connected.value}
+              onClick={leave(() => void openDirect(id))}
+            >
               <Icon name="chats" small />
               {p.assistant ? t.ask : direct || p.may_write ? t.message : strings.sendRequest}
             </button>

@@ -63,7 +63,11 @@ export function startPresence() {
     const one = followed.get(by);
     if (!one || one.wrote || one.via !== conversation || !person(by).presence?.roughly) return;
     one.leave();
-    followed.set(by, { via: conversation, wrote: true, leave: watchPerson(by, conversation, setWatchedPerson, () => forget(by)) });
+    followed.set(by, {
+      via: conversation,
+      wrote: true,
+      leave: watchPerson(by, conversation, setWatchedPerson, () => forget(by)),
+    });
   });
   const directs = computed(() => chats.value.filter((c) => c.peer).slice(0, latest));
   const peers = computed(() =>
@@ -73,6 +77,7 @@ export function startPresence() {
       .join(),
   ); // Their order alone changes nothing.
   effect(() => {
-    if (connected.value && peers.value) for (const d of directs.peek()) subscribePresence(d.conversation_id!, [d.peer!]);
+    if (connected.value && peers.value)
+      for (const d of directs.peek()) subscribePresence(d.conversation_id!, [d.peer!]);
   });
 }

@@ -45,7 +45,11 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? formatNumber(devices.value.length) : '') },
   appearance: { icon: 'contrast', page: Appearance, value: () => t.themes[theme.value] },
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },
-  storage: { icon: 'box', page: StorageSettings, value: () => (storageUsage.value ? formatBytes(storageUsage.value) : '') },
+  storage: {
+    icon: 'box',
+    page: StorageSettings,
+    value: () => (storageUsage.value ? formatBytes(storageUsage.value) : ''),
+  },
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
   terms: { icon: 'lock', page: Terms },

@@ -34,7 +34,12 @@ export function Notifications() {
         <>
           <h2>{strings.allDevices}</h2>
           <Rows>
-            <Switch name={strings.pause} hint={strings.pauseSays} on={Boolean(settings.off)} set={(off) => changePushSettings({ off })} />
+            <Switch
+              name={strings.pause}
+              hint={strings.pauseSays}
+              on={Boolean(settings.off)}
+              set={(off) => changePushSettings({ off })}
+            />
             <QuietHours settings={settings} />
           </Rows>
           <h2>{strings.ofWhat}</h2>
@@ -143,7 +148,11 @@ function Types({ settings: { muted_types: muted = [], mute_mentions } }: { setti
 const night = { quiet_from: 22 * 60, quiet_until: 7 * 60 };
 const halfHours = Array.from({ length: 48 }, (_, i) => i * 30);
 
-function QuietHours({ settings: { quiet_from: from = 0, quiet_until: until = 0, time_zone } }: { settings: PushSettings }) {
+function QuietHours({
+  settings: { quiet_from: from = 0, quiet_until: until = 0, time_zone },
+}: {
+  settings: PushSettings;
+}) {
   const on = from !== until;
   const times = (now: number, other: number) =>
     [...new Set([...halfHours, now])]
@@ -159,9 +168,21 @@ function QuietHours({ settings: { quiet_from: from = 0, quiet_until: until = 0, 
         on={on}
         set={(to) => changePushSettings(to ? night : { quiet_from: 0, quiet_until: 0 })}
       />
-      {on && <Select name={strings.from} now={from} among={times(from, until)} set={(quiet_from) => changePushSettings({ quiet_from })} />}
       {on && (
-        <Select name={strings.until} now={until} among={times(until, from)} set={(quiet_until) => changePushSettings({ quiet_until })} />
+        <Select
+          name={strings.from}
+          now={from}
+          among={times(from, until)}
+          set={(quiet_from) => changePushSettings({ quiet_from })}
+        />
+      )}
+      {on && (
+        <Select
+          name={strings.until}
+          now={until}
+          among={times(until, from)}
+          set={(quiet_until) => changePushSettings({ quiet_until })}
+        />
       )}
     </>
   );
@@ -178,7 +199,9 @@ export function NotificationPreview() {
           <Logo />
           <p class="grow">
             <b>{preview === 'NOTHING' ? 'Kith' : strings.sampleSender}</b>
-            <span class="soft">{preview === 'NOTHING' || preview === 'SENDER' ? strings.newMessage : strings.sampleText}</span>
+            <span class="soft">
+              {preview === 'NOTHING' || preview === 'SENDER' ? strings.newMessage : strings.sampleText}
+            </span>
           </p>
         </div>
       </div>

@@ -38,7 +38,12 @@ function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus)
   const ask =
     kind === 'ADMIN'
       ? item('star', strings.makeOwner, () =>
-          confirm(`${strings.makeOwner}: ${nameOf(person(user_id))}`, strings.makeOwnerSays, strings.makeOwner, set('OWNER')),
+          confirm(
+            `${strings.makeOwner}: ${nameOf(person(user_id))}`,
+            strings.makeOwnerSays,
+            strings.makeOwner,
+            set('OWNER'),
+          ),
         )
       : item('staff', strings.makeAdmin, set('ADMIN'));
   const role = owns ? [offered && kind !== 'MUTED' ? item('retry', strings.takeOfferBack, set(kind)) : ask] : [];

@@ -99,7 +99,9 @@ function RoomView({ conversation }: { conversation: number }) {
                 {name}
               </span>
             </h1>
-            <p class="small soft cut">{inside.value ? strings.here(formatNumber(about.people ?? 1)) : strings.entering}</p>
+            <p class="small soft cut">
+              {inside.value ? strings.here(formatNumber(about.people ?? 1)) : strings.entering}
+            </p>
           </span>
         </span>
         <button
@@ -246,7 +248,9 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
   if (status === 'MUTED')
     return (
       <p class="closed small soft" role="status">
-        {until ? strings.mutedUntil(sameDay(until, Date.now()) ? formatTime(until) : formatDateTime(until)) : strings.muted}
+        {until
+          ? strings.mutedUntil(sameDay(until, Date.now()) ? formatTime(until) : formatDateTime(until))
+          : strings.muted}
       </p>
     );
   if (room?.muted_all && status !== 'ALLOWED' && !isRoomAdmin(visit))

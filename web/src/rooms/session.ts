@@ -36,7 +36,8 @@ export const newRoomSession = (conversation_id: number): RoomSession => ({
   stirred: signal(0),
 });
 
-export const isRoomAdmin = ({ about }: RoomSession) => about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
+export const isRoomAdmin = ({ about }: RoomSession) =>
+  about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
 
 /** enterRoom is in the room until the returned function is called, or the server ends it. */
 export function enterRoom({ conversation_id, about, lines, inside, out, stirred }: RoomSession): () => void {

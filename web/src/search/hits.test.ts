@@ -5,10 +5,16 @@ import { boundsOf, periods } from './periods.ts';
 
 test('the words that were found are every second piece, and the first is near the beginning', () => {
   expect(splitHighlights({ excerpt: '🙂 a kayak', words: [{ offset: 5, length: 5 }] })).toEqual(['🙂 a ', 'kayak', '']);
-  expect(splitHighlights({ excerpt: 'kayak', words: [{ length: 5 }, { offset: 2, length: 2 }] })).toEqual(['', 'kayak', '']);
+  expect(splitHighlights({ excerpt: 'kayak', words: [{ length: 5 }, { offset: 2, length: 2 }] })).toEqual([
+    '',
+    'kayak',
+    '',
+  ]);
   expect(splitHighlights({ excerpt: 'no words' })).toEqual(['no words']);
   const excerpt = 'The forecast says wind from the west until noon, so bring a kayak';
-  expect(splitHighlights({ excerpt, words: [{ offset: 60, length: 5 }] })[0]).toBe('…\u2060west until noon, so bring a ');
+  expect(splitHighlights({ excerpt, words: [{ offset: 60, length: 5 }] })[0]).toBe(
+    '…\u2060west until noon, so bring a ',
+  );
 });
 
 test('an event removes only the messages that it names', () => {

@@ -170,7 +170,11 @@ function PersonResult({ id }: { id: string }) {
   );
 }
 
-function ConversationResult({ found: { conversation_id = 0, type, name = '', members = 0 } }: { found: FoundConversation }) {
+function ConversationResult({
+  found: { conversation_id = 0, type, name = '', members = 0 },
+}: {
+  found: FoundConversation;
+}) {
   const tribe = type === 'TRIBE';
   return (
     <li>

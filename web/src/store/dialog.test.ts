@@ -24,9 +24,9 @@ test('who writes has read everything', () => {
 });
 
 test('so has the other person in a direct, if they let others see that', () => {
-  expect(applyEvent({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read).toBe(
-    6,
-  );
+  expect(
+    applyEvent({ ...dialog, state: { ...dialog.state, peer_read: 3 } }, said(6, 'bob'), 'ann').state?.peer_read,
+  ).toBe(6);
   expect(applyEvent(dialog, said(6, 'bob'), 'ann').state?.peer_read).toBeUndefined();
 });
 

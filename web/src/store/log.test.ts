@@ -68,14 +68,24 @@ describe('what happens changes the log', () => {
   });
 
   test('nothing is left of what was deleted for everybody, quotes included', () => {
-    const quoting = applyEvent(log, said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: 'secret' } } } }));
-    const gone = applyEvent(applyEvent(quoting, said(6, 'secret')), { type: 'MessageRevoked', seq: 21, at: 1, body: { seq: 6 } });
+    const quoting = applyEvent(
+      log,
+      said(8, 'yes', { reply_to: 6, replied: { content: { text: { text: 'secret' } } } }),
+    );
+    const gone = applyEvent(applyEvent(quoting, said(6, 'secret')), {
+      type: 'MessageRevoked',
+      seq: 21,
+      at: 1,
+      body: { seq: 6 },
+    });
     expect(JSON.stringify(gone)).not.toContain('secret');
     expect(find(gone, 6)?.body.revoked).toBe(true);
   });
 
   test('messages whose time is over are gone', () => {
-    expect(seqs(applyEvent(log, { type: 'MessagesExpired', seq: 22, at: 1, body: { from: 1, through: 6 } }))).toEqual([7]);
+    expect(seqs(applyEvent(log, { type: 'MessagesExpired', seq: 22, at: 1, body: { from: 1, through: 6 } }))).toEqual([
+      7,
+    ]);
   });
 
   test('by the clock a message expires also where it is only quoted, at the latest as if it were as old as its answer', () => {

@@ -58,7 +58,10 @@ function timed(s: OutboxItem): OutboxItem {
   if (!makesMessage(s)) return s;
   return {
     ...s,
-    request: { ...s.request, auto_delete_seconds: shortestAutoDelete(laneOf(s)!).peek() ?? autoDelete(laneOf(s)!).peek() },
+    request: {
+      ...s.request,
+      auto_delete_seconds: shortestAutoDelete(laneOf(s)!).peek() ?? autoDelete(laneOf(s)!).peek(),
+    },
   } as OutboxItem;
 }
 
@@ -82,7 +85,14 @@ export function enqueue<M extends Method>(
   more?: Partial<Pick<OutboxItem, 'id' | 'since' | 'parts' | 'batch'>>,
 ): Promise<Reply<M>> {
   const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
-  const sending = timed({ id: randomId(), method, request, at, held: !connected.value, ...more } as unknown as OutboxItem);
+  const sending = timed({
+    id: randomId(),
+    method,
+    request,
+    at,
+    held: !connected.value,
+    ...more,
+  } as unknown as OutboxItem);
   outbox.value = [...outbox.value, sending];
   flush();
   if (outbox.value.includes(sending)) void save(`outbox:${sending.id}`, sending); // What has left was saved with the time of that.
@@ -147,7 +157,8 @@ export const isProtective = (s: OutboxItem) =>
 function nextIn(lane: unknown): OutboxItem | undefined {
   const ready = outbox.value.filter((s) => !s.refused && !uploading(s));
   const next = ready.find((s) => laneOf(s) === lane);
-  return next && ready.find((s) => isProtective(s) || s.request.conversation_id === next.request.conversation_id) === next
+  return next &&
+    ready.find((s) => isProtective(s) || s.request.conversation_id === next.request.conversation_id) === next
     ? next
     : undefined;
 }

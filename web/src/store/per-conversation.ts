@@ -1,7 +1,9 @@
 import { signal, type Signal } from '@preact/signals';
 
 /** perConversation returns a function with a signal for every conversation: made when it is first asked for. */
-export function perConversation<T>(first: T): ((conversation: number) => Signal<T>) & { all(): Iterable<[number, Signal<T>]> } {
+export function perConversation<T>(
+  first: T,
+): ((conversation: number) => Signal<T>) & { all(): Iterable<[number, Signal<T>]> } {
   const there = new Map<number, Signal<T>>();
   const of = (conversation: number) => {
     let one = there.get(conversation);

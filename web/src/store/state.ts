@@ -104,7 +104,8 @@ export function updatePeople(known: Iterable<Partial<Person> & { user_id: string
 }
 
 /** replacePeople writes down whole cards: what they leave out is gone. */
-export const replacePeople = (cards: PersonItem[] = []) => updatePeople(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
+export const replacePeople = (cards: PersonItem[] = []) =>
+  updatePeople(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
 /** Only those who may write to somebody get their username with each card. Others keep the one by which they have found them. */
 const complete = (card: PersonItem) =>
   ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;

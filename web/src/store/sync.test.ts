@@ -16,7 +16,13 @@ vi.mock('../api/socket.ts', () => ({
   call: async (method: string) => replies[method] ?? {},
 }));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, randomId: () => String(Math.random()) }));
-vi.mock('./persist.ts', () => ({ openDatabase() {}, electWriter() {}, autosave() {}, save() {}, load: async () => new Map() }));
+vi.mock('./persist.ts', () => ({
+  openDatabase() {},
+  electWriter() {},
+  autosave() {},
+  save() {},
+  load: async () => new Map(),
+}));
 vi.stubGlobal('self', globalThis);
 
 /** synced are the next pages of a sync. */

@@ -3,7 +3,17 @@
 
 import { batch, signal, type Signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
-import { call, connect, closeCode, disconnect, connected, codeSignedOut, watch, type Listener, type ApiError } from '../api/socket.ts';
+import {
+  call,
+  connect,
+  closeCode,
+  disconnect,
+  connected,
+  codeSignedOut,
+  watch,
+  type Listener,
+  type ApiError,
+} from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
@@ -26,7 +36,18 @@ import {
 import { openDatabase, electWriter, autosave, load } from './persist.ts';
 import { outbox, restore, droppedCount, type OutboxItem } from './outbox.ts';
 import { contentOf } from './pending-messages.ts';
-import { allLogs, updateDialog, dialogs, knownPeople, updatePeople, log, me, replacePeople, setPersonLoader, type Person } from './state.ts';
+import {
+  allLogs,
+  updateDialog,
+  dialogs,
+  knownPeople,
+  updatePeople,
+  log,
+  me,
+  replacePeople,
+  setPersonLoader,
+  type Person,
+} from './state.ts';
 
 /** token says up to where this device knows everything. */
 const token = signal('');
@@ -119,12 +140,15 @@ function happened(conversation: number, event: Event) {
       event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) &&
       beginsAfter(there.value, event.seq!); // By a sync.
     if (!overtaken)
-      changeLog(conversation, (part) => keepNewest(applyEvent(part, event), visited.has(conversation) ? Infinity : 4 * pageSize));
+      changeLog(conversation, (part) =>
+        keepNewest(applyEvent(part, event), visited.has(conversation) ? Infinity : 4 * pageSize),
+      );
     updateDialog(conversation, (d) => dialog.applyEvent(d, event, me.value));
     tell(event, conversation);
   });
   if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
-  if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large)) scheduleSync(); // Only the server knows whether a post is for them.
+  if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
+    scheduleSync(); // Only the server knows whether a post is for them.
 }
 
 /** After these the server is asked how the list is now. */
@@ -436,7 +460,8 @@ export function trackConversation(conversation: number, old?: DetachedLog): () =
 export const invalidate = (conversation: number) => tell({ type: 'AccessChanged', body: {} } as Event, conversation);
 
 /** watchConversation hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
-export const watchConversation = (conversation: number) => watch(conversation, listener, () => invalidate(conversation));
+export const watchConversation = (conversation: number) =>
+  watch(conversation, listener, () => invalidate(conversation));
 
 /** pageSize is how many messages are loaded at a time. */
 export const pageSize = 60;

@@ -86,7 +86,11 @@ export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => 
         ))}
       </div>
       <p class="small soft" role="status">
-        {found.length || waits || !typed.value.trim() ? strings.says : towns.value === null ? t.notLoaded : strings.none}
+        {found.length || waits || !typed.value.trim()
+          ? strings.says
+          : towns.value === null
+            ? t.notLoaded
+            : strings.none}
       </p>
     </div>
   );

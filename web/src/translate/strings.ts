@@ -7,4 +7,5 @@ import type { Strings } from './i18n/en.ts';
 export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
 
 /** languageName returns the name of a language, in that of the page. */
-export const languageName = (code: string) => new Intl.DisplayNames(language.value, { type: 'language' }).of(code) ?? code;
+export const languageName = (code: string) =>
+  new Intl.DisplayNames(language.value, { type: 'language' }).of(code) ?? code;

@@ -38,7 +38,13 @@ const refocus = () =>
         ?.focus({ preventScroll: true });
   });
 
-export function postMenu(at: MenuAnchor, back: HTMLElement, item: PostItem, rights: Rights = [], renew: () => Promise<void>) {
+export function postMenu(
+  at: MenuAnchor,
+  back: HTMLElement,
+  item: PostItem,
+  rights: Rights = [],
+  renew: () => Promise<void>,
+) {
   const { conversation_id = 0, seq = 0, content, comments_closed } = item;
   const [mine, moderates, d] = [item.by === me.value, rights.includes('DELETE_MESSAGES'), dialog(conversation_id)];
   const [pinned, kept] = [isPinned(conversation_id, seq), favourites.value.find((f) => samePost(f, item))];
@@ -71,7 +77,10 @@ export function postMenu(at: MenuAnchor, back: HTMLElement, item: PostItem, righ
         icon: comments_closed ? 'chats' : 'lock',
         name: comments_closed ? strings.openComments : strings.closeComments,
         act: () =>
-          void enqueue('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(renew, withoutToast),
+          void enqueue('Posts.Change', { conversation_id, seq, comments_closed: !comments_closed }).then(
+            renew,
+            withoutToast,
+          ),
       },
       Boolean(poll && !isOver(poll)) &&
         (mine || moderates) && {
@@ -169,7 +178,9 @@ function askDelete(title: string, says: string, moderates: boolean, remove: (rea
 
 function copying({ content }: PostItem | CommentItem): MenuItem | false {
   const { text } = textOf(content);
-  return Boolean(text) && { icon: 'copy', name: strings.copyText, act: () => void navigator.clipboard.writeText(text!) };
+  return (
+    Boolean(text) && { icon: 'copy', name: strings.copyText, act: () => void navigator.clipboard.writeText(text!) }
+  );
 }
 
 /** against has what can be done about somebody else's post or comment, and about them. A page has no moderators, so its reports go to the operator. */
@@ -219,7 +230,11 @@ export const copyLink = (to: string, onWeb?: boolean) =>
   });
 
 /** shareMenu hands on a link, never a copy: the server decides for each reader. */
-export function shareMenu(at: MenuAnchor, back: HTMLElement, { conversation_id = 0, seq = 0, readers, on_web }: PostItem) {
+export function shareMenu(
+  at: MenuAnchor,
+  back: HTMLElement,
+  { conversation_id = 0, seq = 0, readers, on_web }: PostItem,
+) {
   const send = (ids: readonly number[]) => {
     for (const id of ids)
       void enqueue('Messages.Send', { conversation_id: id, content: { shared_post: { conversation_id, seq } } });

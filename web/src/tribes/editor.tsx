@@ -266,7 +266,9 @@ export function Audience({
   const kind = readers.kind ?? 'MEMBERS';
   const all: AudienceItem[] = offered ?? [{ kind: 'ONLY_ME' }];
   const now = all.find((a) => a.kind === kind);
-  const among = (now ? all : [{ kind }, ...all]).map((a) => [a.kind!, strings.readers[readersOf(a.kind, page)]] as const);
+  const among = (now ? all : [{ kind }, ...all]).map(
+    (a) => [a.kind!, strings.readers[readersOf(a.kind, page)]] as const,
+  );
   const named = readersOf(kind, page);
   const counted = now && offered && (named === 'MEMBERS' || named === 'FOLLOWERS' || named === 'FRIENDS');
   return (
@@ -290,7 +292,15 @@ export function Audience({
 }
 
 /** ReaderPicker offers members as an @ does, because only they can be chosen. */
-function ReaderPicker({ conversation, ids, set }: { conversation: number; ids: string[]; set: (ids: string[]) => void }) {
+function ReaderPicker({
+  conversation,
+  ids,
+  set,
+}: {
+  conversation: number;
+  ids: string[];
+  set: (ids: string[]) => void;
+}) {
   const sought = useSignal('');
   const members = useMembers(conversation, sought.value.trim());
   const found =

@@ -107,7 +107,9 @@ function Activity() {
               <li key={i}>
                 <span class="grow">
                   <b class="cut" dir="auto">
-                    {[strings.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name].filter(Boolean).join(' · ')}
+                    {[strings.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name]
+                      .filter(Boolean)
+                      .join(' · ')}
                   </b>
                   <span class="small soft prosaic">{n.reason}</span>
                 </span>
@@ -304,12 +306,19 @@ function ViewHistory() {
   return (
     <>
       <Rows>
-        <Switch name={strings.keepRecords} hint={strings.keepRecordsSays} on={known.value ? !paused : undefined} set={pause} />
+        <Switch
+          name={strings.keepRecords}
+          hint={strings.keepRecordsSays}
+          on={known.value ? !paused : undefined}
+          set={pause}
+        />
         {records.length > 0 && (
           <li>
             <button
               class="bad"
-              onClick={() => confirm(strings.forgetAllAsk, strings.forgetAllSays, t.delete, () => forget({ all: true }))}
+              onClick={() =>
+                confirm(strings.forgetAllAsk, strings.forgetAllSays, t.delete, () => forget({ all: true }))
+              }
             >
               <Icon name="bin" />
               {strings.forgetAll}

@@ -147,7 +147,10 @@ function Chats({ tribe, renew }: Props) {
         ),
     });
   const remove = (g: TribeGroupCard, dissolve: boolean) => () =>
-    void enqueue('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(renew, withoutToast);
+    void enqueue('Tribes.RemoveGroup', { conversation_id, group_id: g.conversation_id, dissolve }).then(
+      renew,
+      withoutToast,
+    );
   const menu = (e: Event, g: TribeGroupCard) =>
     openMenu(e, t.whatToDoWith(g.name!), [
       {
@@ -162,7 +165,8 @@ function Chats({ tribe, renew }: Props) {
         act: () => confirm(t.dissolveGroup.ask, t.dissolveSays, t.dissolveGroup.name, remove(g, true)),
       },
     ]);
-  if (!groups.length && !rights.includes('SEND')) return <EmptyState icon="chats" title={t.noChats} says={strings.chatsSay} />;
+  if (!groups.length && !rights.includes('SEND'))
+    return <EmptyState icon="chats" title={t.noChats} says={strings.chatsSay} />;
   return (
     <>
       <p class="soft">{strings.chatsSay}</p>
@@ -313,7 +317,9 @@ function Case({
       <ul class="grounds">
         {reports.map((r, i) => (
           <li key={i}>
-            <span class="chip warn">{strings.reasons[r.reason as keyof typeof strings.reasons] ?? strings.reasons.OTHER}</span>
+            <span class="chip warn">
+              {strings.reasons[r.reason as keyof typeof strings.reasons] ?? strings.reasons.OTHER}
+            </span>
             {r.text && <span class="small soft prosaic">{r.text}</span>}
           </li>
         ))}

@@ -40,7 +40,9 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
       const about =
         event.conversation === conversation_id &&
         (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
-      return about ? (event as { body: { seq?: number } }).body.seq === seq : !listed && affectsVisibility(event, conversation_id);
+      return about
+        ? (event as { body: { seq?: number } }).body.seq === seq
+        : !listed && affectsVisibility(event, conversation_id);
     },
     listed,
   );

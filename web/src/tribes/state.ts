@@ -11,7 +11,8 @@ export const cards = userResource<readonly TribeCard[]>({
   first: [],
   after: (there) => there,
   events: ['DialogJoined', 'DialogLeft', 'TribeChanged', 'TribeDissolving', 'TribeRestored'],
-  ask: (from) => fetchAllPages((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
+  ask: (from) =>
+    fetchAllPages((cursor) => from('Tribes.List', { cursor }).then((r) => ({ ...r, items: r.tribes ?? [] }))),
 });
 
 export const keyOf = (p: Favourite) => `${p.conversation_id} ${p.seq}`;
@@ -22,7 +23,9 @@ export const favourites = userResource<readonly Favourite[]>({
   events: ['FavouritesChanged'],
   ask: async (from) => (await from('Favourites.List', {})).favourites ?? [],
   after: (there, { method, request }) =>
-    method === 'Favourites.Set' ? [...(request.on ? [request] : []), ...there.filter((f) => !samePost(f, request))] : there,
+    method === 'Favourites.Set'
+      ? [...(request.on ? [request] : []), ...there.filter((f) => !samePost(f, request))]
+      : there,
 });
 
 /** recordVisit records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */

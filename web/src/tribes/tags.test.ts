@@ -18,7 +18,7 @@ test('a post gets no more hashtags than the server takes', () => {
 
 test('an edit marks hashtags anew, and keeps mentions', () => {
   const mention = { type: 'mention', offset: 0, length: 4, value: 'ann' };
-  expect(withHashtags({ text: '@Ann dawn', marks: [mention, { type: 'hashtag', offset: 5, length: 4 }] }).entities).toEqual([
-    mention,
-  ]);
+  expect(
+    withHashtags({ text: '@Ann dawn', marks: [mention, { type: 'hashtag', offset: 5, length: 4 }] }).entities,
+  ).toEqual([mention]);
 });

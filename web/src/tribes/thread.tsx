@@ -72,7 +72,8 @@ export function OpenPost({
   const [{ value: thread }] = useQuery<number>(
     async (known) => known || (await call('Comments.Open', { conversation_id, seq })).conversation_id!,
     (event) =>
-      affectsVisibility(event, conversation_id) || (event.type === 'PostChanged' && event.conversation === conversation_id),
+      affectsVisibility(event, conversation_id) ||
+      (event.type === 'PostChanged' && event.conversation === conversation_id),
   );
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
@@ -152,7 +153,9 @@ export function OpenPost({
                 </footer>
               </article>
             )}
-            {item === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
+            {item === undefined && !connected.value && (
+              <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+            )}
           </div>
         </div>
       </div>
@@ -324,7 +327,15 @@ function Comments({
 }
 
 /** Branch is a comment with its replies. */
-function Branch({ talk, comment: c, renew }: { talk: ThreadContext; comment: CommentItem; renew: () => Promise<void> }) {
+function Branch({
+  talk,
+  comment: c,
+  renew,
+}: {
+  talk: ThreadContext;
+  comment: CommentItem;
+  renew: () => Promise<void>;
+}) {
   talk.parents.set(c.seq!, c.seq!);
   const sending = pending('Messages.Send', talk.thread).filter(
     (s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq,
@@ -352,7 +363,15 @@ function Branch({ talk, comment: c, renew }: { talk: ThreadContext; comment: Com
   );
 }
 
-function Replies({ talk, parent, sending }: { talk: ThreadContext; parent: CommentItem; sending: OutboxItem<'Messages.Send'>[] }) {
+function Replies({
+  talk,
+  parent,
+  sending,
+}: {
+  talk: ThreadContext;
+  parent: CommentItem;
+  sending: OutboxItem<'Messages.Send'>[];
+}) {
   const { conversation_id = 0, seq = 0 } = talk.item;
   const { ask, skips, all } = useBeginning(
     talk.branch === parent.seq && talk.sought !== parent.seq ? talk.sought : undefined,
@@ -482,7 +501,15 @@ function Comment({
   );
 }
 
-function UnsentComment({ talk, sending, small }: { talk: ThreadContext; sending: OutboxItem<'Messages.Send'>; small?: boolean }) {
+function UnsentComment({
+  talk,
+  sending,
+  small,
+}: {
+  talk: ThreadContext;
+  sending: OutboxItem<'Messages.Send'>;
+  small?: boolean;
+}) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
     box.current!.scrollIntoView({ block: 'nearest' });

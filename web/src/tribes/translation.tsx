@@ -54,7 +54,12 @@ export function Translation(what: TranslationTarget) {
       <Lazy
         load={loadTranslationView}
         what="MessageTranslation"
-        props={{ conversation, seq, content: steadied(`${conversation}/${seq}`, content!), chosen: isRequested(d, seq) }}
+        props={{
+          conversation,
+          seq,
+          content: steadied(`${conversation}/${seq}`, content!),
+          chosen: isRequested(d, seq),
+        }}
         quiet
       />
     </div>

@@ -374,7 +374,11 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
           )
         : null}
       {tribe.banned && note('block', strings.banned)}
-      {restriction && note('lock', restriction.until ? strings.restrictedUntil(formatFutureTime(restriction.until)) : strings.restricted)}
+      {restriction &&
+        note(
+          'lock',
+          restriction.until ? strings.restrictedUntil(formatFutureTime(restriction.until)) : strings.restricted,
+        )}
       {tribe.name_lost && tribe.rights.includes('CHANGE_INFO') && note('warn', strings.nameLost)}
       {!tribe.role && tribe.requested && note('clock', strings.requested, false)}
       {!tribe.role && invited && note('letter', t.invitedBy(nameOf(person(invited.by!))), false)}

@@ -102,13 +102,23 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
         <UnsentPost key={s.id} sending={s} page={page} />
       ))}
       {list && [...new Set([...pinned, ...posts.map((p) => p.seq!)])].map(one)}
-      {list === undefined && !connected.value && <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />}
+      {list === undefined && !connected.value && (
+        <EmptyState icon="clock" title={t.offline} says={strings.needsConnection} />
+      )}
       {(list === null || (list && !list.page.cursor)) && !posts.length && !waiting.length && !banned && (
         <EmptyState
           icon={hashtag ? 'search' : 'write'}
           title={hashtag ? t.nothingFound : d ? strings.noPosts : strings.noPublicPosts}
           says={
-            hashtag ? undefined : writes ? strings.writeFirst : d ? undefined : page ? strings.followToRead : strings.joinToRead
+            hashtag
+              ? undefined
+              : writes
+                ? strings.writeFirst
+                : d
+                  ? undefined
+                  : page
+                    ? strings.followToRead
+                    : strings.joinToRead
           }
         />
       )}
@@ -144,7 +154,8 @@ function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<vo
 }
 
 function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
-  const write = (begin?: EditorOptions) => void import('./editor.tsx').then((m) => void m.openPostEditor(d, rights, begin));
+  const write = (begin?: EditorOptions) =>
+    void import('./editor.tsx').then((m) => void m.openPostEditor(d, rights, begin));
   const adding = rights.includes('SEND_VIDEOS') ? strings.addMedia : strings.addImages;
   return (
     <div class="card prompt">

@@ -83,7 +83,13 @@ export function PersonAvatar({ id, size, presence }: { id: string; size?: number
       </span>
     );
   return (
-    <Avatar id={id} name={nameOf(p)} image={p.avatar} size={size} here={presence && connected.value && p.presence?.online} />
+    <Avatar
+      id={id}
+      name={nameOf(p)}
+      image={p.avatar}
+      size={size}
+      here={presence && connected.value && p.presence?.online}
+    />
   );
 }
 

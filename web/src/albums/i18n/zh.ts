@@ -30,7 +30,8 @@ export const zh: Strings = {
 
   requestRemoval: '照片里有我，请移除',
   removalTitle: '你在这张照片里吗？',
-  removalHint: '我们会请添加者和管理员移除它，但不会告诉他们是谁提出的。在他们答复之前，照片通常会被隐藏；你会收到答复。',
+  removalHint:
+    '我们会请添加者和管理员移除它，但不会告诉他们是谁提出的。在他们答复之前，照片通常会被隐藏；你会收到答复。',
   removalButton: '请求移除',
   removalRequests: plural('zh', { other: '有人请求移除 # 张照片' }),
   answer: '答复',
