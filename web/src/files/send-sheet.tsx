@@ -121,7 +121,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
             {offered.value
               .filter((f) => !tiles.includes(f))
               .map((f) => (
-                <FileRow key={f.file} file={f.file} unshown={!documents.value && looksLikeMedia(f.file)} />
+                <PickedFileRow key={f.file} file={f.file} unshown={!documents.value && looksLikeMedia(f.file)} />
               ))}
           </ul>
           {tiles.some((f) => f.file.type === 'video/webm') && <p class="small soft">{strings.videoAsItIs}</p>}
@@ -219,7 +219,7 @@ function Preview({ file, kind, poster, duration_ms }: Partial<PickedFile> & { fi
   );
 }
 
-const FileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
+const PickedFileRow = ({ file, unshown }: { file: File; unshown: boolean }) => (
   <li class="listed">
     <FileRow icon={unfit(file) ? 'warn' : 'file'} name={file.name} says={formatBytes(file.size)} />
     <Remove file={file} />

@@ -95,7 +95,7 @@ function LiveLocation({ conversation, seq }: { conversation: number; seq: number
         </button>
       )}
       <div class={share ? 'spot' : 'spot past'}>
-        <Icon name="pulse" />
+        <Icon name="activity" />
         <span class="grow">
           <b>{t.liveLocation}</b>
           <span class="small soft">{state}</span>

@@ -105,7 +105,7 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
           <Rows>
             <li>
               <button class="wide" onClick={share}>
-                <Icon name="pulse" />
+                <Icon name="activity" />
                 <RowLabel name={strings.share(formatDuration(seconds.value))} hint={strings.shareSays} />
               </button>
             </li>

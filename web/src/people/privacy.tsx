@@ -22,7 +22,7 @@ import {
   visibilityActions,
   sharesReadReceipts,
   type RuleAudience,
-  type PrivacyAction,
+  type RuleAction,
 } from './rules.ts';
 import { guardian, Guardian, useWards, Wards } from '../legal/guardian.tsx';
 import { strings as ofRights } from '../legal/strings.ts';
@@ -102,14 +102,14 @@ export function Privacy() {
 }
 
 /** applies says whether this server has what a rule is about. */
-const applies = (act: PrivacyAction) =>
+const applies = (act: RuleAction) =>
   act === 'SEE_LIVE'
     ? ownShares.value.max_seconds
     : act === 'SHOW_TO_ASSISTANT'
       ? assistants().length || purposes.value.some((p) => p === 'translation' || p === 'transcription')
       : act !== 'SEE_NEARBY' || nearbyEnabled.value;
 
-function Rule({ act }: { act: PrivacyAction }) {
+function Rule({ act }: { act: RuleAction }) {
   const rule = ruleFor(act);
   const audience = rule?.audience as RuleAudience | undefined;
   const { name, hint } = strings.acts[act];

@@ -13,7 +13,7 @@ import { ProfileHeader } from '../profiles/person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
 import { DataExport } from '../legal/data-export.tsx';
-import { rules, type RuleAudience, type PrivacyAction } from './rules.ts';
+import { rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
 /** Somebody looks: anybody of an audience, or a person. */
@@ -129,7 +129,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
           {hidden.map((d) => (
             <li key={d.act}>
               <Icon name="lock" small />
-              {strings.acts[d.act as PrivacyAction].name}: {why(d)}
+              {strings.acts[d.act as RuleAction].name}: {why(d)}
             </li>
           ))}
         </ul>

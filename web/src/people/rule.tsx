@@ -11,14 +11,14 @@ import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { isUnder16 } from './report-age.tsx';
-import { audiences, setAudience, ruleFor, rules, type PrivacyAction } from './rules.ts';
+import { audiences, setAudience, ruleFor, rules, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
 /** So many exceptions are listed. Who has more has chosen the wrong audience. */
 const listed = 200;
 
 /** ruleSheet returns the sheet for a rule. */
-export const ruleSheet = (act: PrivacyAction) => () => {
+export const ruleSheet = (act: RuleAction) => () => {
   const exceptions = useSignal<readonly PrivacyException[] | undefined>(undefined);
   const count = ruleFor(act)?.exceptions;
   const ask = () =>

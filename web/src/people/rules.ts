@@ -20,7 +20,7 @@ export const visibilityActions = [
   'SHOW_TO_ASSISTANT',
 ] as const satisfies PrivacyAction[];
 export const contactActions = ['SEND_MESSAGE', 'INVITE', 'FOLLOW', 'FIND_BY_NUMBER'] as const satisfies PrivacyAction[];
-export type PrivacyAction = (typeof visibilityActions | typeof contactActions)[number];
+export type RuleAction = (typeof visibilityActions | typeof contactActions)[number];
 
 export type Rules = readonly PrivacySetting[];
 
