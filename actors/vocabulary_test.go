@@ -77,7 +77,7 @@ func findRetired(code string) (found []string) {
 }
 
 func TestVocabulary_FindsRetiredWords(t *testing.T) {
-	got := findRetired(`frontDoor, SEND_VIDEOS, isVeiled = duration, history, "desk" // porch`)
+	got := findRetired(`frontDoor, SEND_FILMS, isVeiled = duration, history, "desk" // porch`)
 	if want := []string{"door", "film", "veil"}; !slices.Equal(got, want) {
 		t.Errorf("found %q, want %q", got, want)
 	}

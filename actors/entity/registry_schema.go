@@ -91,12 +91,12 @@ func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []
 	timed, hour := t.Retention == pb.Table_FOR_A_TIME, len(t.Key) > 0 && t.Key[0] == pb.Table_HOUR
 	at := d.Fields().ByName(protoreflect.Name(t.At))
 	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()), "has at: %q, which is no field with a time; write the name of an int64", t.At)
-	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which is for life: WITH_ENTITY", t.At)
+	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which is for retention: WITH_ENTITY", t.At)
 	say(t.Keep != "" && t.At == "" && t.Retention == pb.Table_WITH_ENTITY, `has keep: %q, but does not say from when on; write at: "…" with the field of a time`, t.Keep)
 	say(t.Purpose == "", `does not say what its data is kept for; write purpose: "to …"`)
-	say(t.Retention == pb.Table_RETENTION_UNSPECIFIED, "does not say when a row goes; write life: WITH_ENTITY, WITH_MESSAGE or FOR_A_TIME")
+	say(t.Retention == pb.Table_RETENTION_UNSPECIFIED, "does not say when a row goes; write retention: WITH_ENTITY, WITH_MESSAGE or FOR_A_TIME")
 	say(t.Retention == pb.Table_WITH_MESSAGE && !slices.Contains(t.Key, pb.Table_SEQ),
-		"lives WITH_MESSAGE and names none; write SEQ in its key, or life: WITH_ENTITY")
+		"lives WITH_MESSAGE and names none; write SEQ in its key, or retention: WITH_ENTITY")
 	say(timed != hour, "has rows for a time if its key begins with HOUR, and only then; write both, or neither")
 	say(timed && t.Keep == "", `does not say for how long rows are kept; write keep: "…" with the key of a policy`)
 

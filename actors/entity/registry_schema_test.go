@@ -36,7 +36,7 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"with one name twice", func(b *pb.Table) { b.Key = parts{text, text} }, "write names: [text, text] with a word for each"},
 		{"with names", func(b *pb.Table) { b.Key, b.Names = parts{text, text}, []string{"city", "street"} }, ""},
 
-		{"with a message and none in its key", func(b *pb.Table) { b.Retention = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or life: WITH_ENTITY"},
+		{"with a message and none in its key", func(b *pb.Table) { b.Retention = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or retention: WITH_ENTITY"},
 		{"with its message", func(b *pb.Table) { b.Retention, b.Key = pb.Table_WITH_MESSAGE, parts{member, seq} }, ""},
 		{"for a time and without one", func(b *pb.Table) { b.Retention, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "has rows for a time if its key begins with HOUR"},
 		{"by the hour and for good", func(b *pb.Table) { b.Key = parts{hour} }, "has rows for a time if its key begins with HOUR"},
@@ -47,7 +47,7 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"kept from no time on", func(b *pb.Table) { b.Keep = "request_window" }, `does not say from when on`},
 		{"kept from what is no time", func(b *pb.Table) { b.At = "by" }, `has at: "by", which is no field with a time`},
 		{"that says when it ends", func(b *pb.Table) { b.At = "at" }, ""},
-		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for life: WITH_ENTITY"},
+		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for retention: WITH_ENTITY"},
 
 		{"of a person", func(b *pb.Table) { b.Person, b.Erase = "user_id", pb.Erase_DELETE }, ""},
 		{"that nobody has submitted", func(b *pb.Table) { b.Submitted = true }, "write USER in its key"},
@@ -86,7 +86,7 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; what is new has since: 1"},
 		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},
 		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second does not say what its data is kept for"},
-		{"without life", func(b *pb.Table) { b.Retention = 0 }, "table Second does not say when a row goes; write life: WITH_ENTITY,"},
+		{"without retention", func(b *pb.Table) { b.Retention = 0 }, "table Second does not say when a row goes; write retention: WITH_ENTITY,"},
 		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second does not say what happens when a person is erased"},
 	} {
 		second := whole(2)

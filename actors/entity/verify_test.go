@@ -243,7 +243,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		}, "1/CONVERSATION/2: it has received tell 3 from 1/CONVERSATION/1, which has only sent 2"},
 		{"a remembered request of no name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(requestTable, entity.Key(nil).U32(1)), Val: []byte{}}}
-		}, "a row of the table Requested has an invalid key: the key 0x00000001 ends before its user does"},
+		}, "a row of the table StoredReply has an invalid key: the key 0x00000001 ends before its user does"},
 		{"a row about a message to come", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(reactionTable, entity.Key(nil).U64(99).U32(1)), Val: []byte{}}}
 		}, "the row seq=99 member=1 of the table Reaction belongs to a message that does not exist yet"},

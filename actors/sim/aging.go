@@ -84,7 +84,7 @@ func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) 
 			return end, true
 		}
 		return at.Add(life), true
-	case "Requested":
+	case "StoredReply":
 		const hourAt = 16 // after the address of the entity and the number of the table
 		return time.Unix(int64(binary.BigEndian.Uint32(key[hourAt:])+1)*8*3600, 0).Add(entity.RequestWindow.Of(pol)), true
 	}

@@ -254,7 +254,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 		case fd.Message() == contents:
 			m.Set(fd, protoValue(d.content()))
 		case fd.Name() == "readers" && (d.talk == nil || !d.talk.hasPosts()) && !d.one(8):
-		case depth < maxDepth && (fd.Name() == "sought" || d.one(4)):
+		case depth < maxDepth && (fd.Name() == "filter" || d.one(4)):
 			d.fill(m.Mutable(fd).Message(), depth+1)
 		}
 	}

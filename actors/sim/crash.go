@@ -239,7 +239,7 @@ func (d *driver) verify() {
 func outlived(reg *entity.Registry, rows entity.Reader) error {
 	// These have only numbers then. The log says that a message was revoked, and who has hidden it does not see that either.
 	// A message that all have hidden is erased, but its copies stay until its author is.
-	found, err := reg.OrphanedRows(rows, "Log", "Hidden", "HiddenCount", "ForwardedCopies")
+	found, err := reg.OrphanedRows(rows, "Log", "HiddenMessage", "HiddenCount", "ForwardedCopies")
 	for _, p := range found {
 		err = errors.Join(err, errors.New(p.String()))
 	}

@@ -59,7 +59,7 @@ func (d *driver) comparePlaces() {
 		const keyAt = 17 // After the entity and the number of the table.
 		ref := entity.RefOfKey(key)
 		switch table, _ := d.w.reg.TableOf(key); table { // A key that is invalid fails another check.
-		case "Placed":
+		case "PlaceLocation":
 			row := &pb.PlaceLocation{}
 			_ = row.UnmarshalVT(val) // So does a row.
 			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))

@@ -83,12 +83,12 @@ groups:
         annotations: {summary: "Most notifications of {{ $labels.tenant }} do not reach {{ $labels.provider }}. The label outcome says why."}
 
       - alert: KithGraveReportWaits
-        expr: kith_reports_waiting{grave="true"} > 0
+        expr: kith_reports_waiting{severe="true"} > 0
         labels: {severity: warning}
         annotations: {summary: "A report in {{ $labels.tenant }} is about danger to a child, or something illegal. The console has it."}
 
       - alert: KithReportsWait
-        expr: kith_reports_waiting{grave="false"} > 0
+        expr: kith_reports_waiting{severe="false"} > 0
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "Reports in {{ $labels.tenant }} wait for you. The console has them."}

@@ -13,10 +13,10 @@ import (
 // pendingReports returns the metrics for the reports that wait for the operator. Each reads one row.
 func (n *Node) pendingReports() (all []prometheus.Collector) {
 	for name := range n.Config.Tenants {
-		for grave, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetSevere, "false": (*pb.OperatorCases).GetOthers} {
+		for severe, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetSevere, "false": (*pb.OperatorCases).GetOthers} {
 			all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-				Name: "kith_reports_waiting", Help: "Cases that wait for the operator. Grave ones are about danger to a child, or something illegal.",
-				ConstLabels: prometheus.Labels{"tenant": name, "grave": grave},
+				Name: "kith_reports_waiting", Help: "Cases that wait for the operator. Severe ones are about danger to a child, or something illegal.",
+				ConstLabels: prometheus.Labels{"tenant": name, "severe": severe},
 			}, func() float64 {
 				rows, waiting := n.DB.Snapshot(), math.NaN() // Damage has its own metric.
 				defer rows.Close()                           //nolint:errcheck // A view that was only read has no error.

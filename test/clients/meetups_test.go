@@ -118,7 +118,7 @@ func TestCalendar_WorksWithCalendarPrograms(t *testing.T) {
 	s := defaultServer.node(t)
 	people := s.people("plain", "ann", "bob", "cat")
 	ann, bob, cat := people[0], people[1], people[2]
-	o := newTestMeetup(t, ann, object{"seats": 1, "repetition": object{"every": "DAY", "times": 4}}, bob, cat)
+	o := newTestMeetup(t, ann, object{"seats": 1, "recurrence": object{"every": "DAY", "times": 4}}, bob, cat)
 	cat.post(t, "Meetups.Answer", o.with(object{"date": 2, "state": "GOING"}))
 	for date := 1; date <= 3; date++ {
 		bob.post(t, "Meetups.Answer", o.with(object{"date": date, "state": "GOING"}))

@@ -233,7 +233,7 @@ var trials = []accessCase{
 	{"Modes.SetDiscreet", of(object{"on": true}), "ok ok ok not_found not_found"},
 	{"Push.SetNotifyAll", of(object{"on": true}), "ok ok ok not_found not_found"},
 	{"Push.GetNotifyAll", of(nil), "ok ok ok not_found not_found"},
-	{"Search.Within", of(object{"sought": object{"words": "kingfisher"}}), "ok ok ok ok not_found"},
+	{"Search.Within", of(object{"filter": object{"words": "kingfisher"}}), "ok ok ok ok not_found"},
 	{"Catchup.Missed", of(object{"from": 1}), "ok ok ok ok not_found"},
 	{"Reminders.Set", about("edit", object{"at": time.Now().Add(time.Hour).UnixMilli()}), "ok ok ok ok not_found"},
 	{"Reminders.Cancel", about("edit", nil), "ok ok ok ok ok"}, // It looks only at the caller's own rows.
@@ -281,7 +281,7 @@ var trials = []accessCase{
 	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"}, // Tokens differ at each transport.
 	{"Groups.Links", of(nil), "ok ok ok not_found not_found"},
 	{"Groups.RevokeLink", of(object{"link_id": 1}), "not_found not_found not_found not_found not_found"},
-	{"Groups.AdminLog", of(object{"whats": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
+	{"Groups.AdminLog", of(object{"kinds": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
 	{"Groups.Change", of(object{"name": "renamed"}), "ok ok denied not_found not_found"},
 	{"Groups.SetRole", toward("member", object{"role": "MEMBER"}), "ok denied denied not_found not_found"},
 	{"Groups.Invite", func(w *fixture, caller string) object {

@@ -250,7 +250,7 @@ func TestDialogs_SyncTokenHidesCommitCount(t *testing.T) {
 	}
 	s.WithView(alice, func(v *entity.View) {
 		v.Export(alice.Ref(), nil, func(row entity.ExportedRow) {
-			if strings.Contains(fmt.Sprint(row.Row), "stamp") {
+			if strings.Contains(fmt.Sprint(row.Row), "revision") {
 				t.Errorf("her copy has %v", row.Row)
 			}
 		})

@@ -299,7 +299,7 @@ func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, reade
 }
 
 func (s *server) rowsOfDirectory() int {
-	return s.CountRows("KeyedEntry") + s.CountRows("DirectoryEntry") + s.CountRows("Shelved")
+	return s.CountRows("KeyedEntry") + s.CountRows("DirectoryEntry") + s.CountRows("DirectoryListing")
 }
 
 func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
 	t.Parallel()
-	s, blobIndex := newServer(t), entity.Name(1, "shelf 0")
+	s, blobIndex := newServer(t), entity.Name(1, "shard 0")
 	call := func(method string, req entity.Message) proto.Message {
 		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: blobIndex, Caller: entity.Caller{Tenant: 1}, Req: req})
 		if err != nil || out.Err != nil {

@@ -43,7 +43,7 @@ var cardFields = map[string]struct{ value, adult, minor string }{
 	"presence.roughly":   {"1", "contact asker stranger former follower blocked", "direct member contact asker stranger former follower blocked"},
 
 	// Nobody has named, blocked or marked her, she has not gone, and she is no assistant.
-	"named.first_name": {}, "named.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
+	"contact_name.first_name": {}, "contact_name.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
 }
 
 func TestPeople_CardFieldVisibility(t *testing.T) {

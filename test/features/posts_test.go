@@ -107,7 +107,7 @@ func TestPosts_ForwardedAnswerKeepsLabels(t *testing.T) {
 	}
 	shown := p.run("bob", "Posts.List", "conversation_id: %d", tribe).(*pb.ListPostsResponse).Posts[0]
 	comment := p.run("bob", "Comments.List", "conversation_id: %d seq: %d", tribe, post).(*pb.ListCommentsResponse).Comments[0]
-	hit := fmt.Sprint(p.run("bob", "Search.Within", `conversation_id: %d sought {words: "certainly"}`, tribe))
+	hit := fmt.Sprint(p.run("bob", "Search.Within", `conversation_id: %d filter {words: "certainly"}`, tribe))
 	if shown.Generated == nil || shown.Forwarded == nil || comment.Generated == nil || comment.Forwarded == nil || !strings.Contains(hit, "generated:") {
 		t.Errorf("the post is %v, the comment %v and the hit %s; want all labelled", shown, comment, hit)
 	}

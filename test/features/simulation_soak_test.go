@@ -26,9 +26,9 @@ const (
 
 // boundedTables lists the tables that may grow for a long time, and the reason why they stop.
 var boundedTables = map[string]string{
-	"Hidden":         "who deleted a message forgets it when it is gone and they have read 1,024 messages more",
+	"HiddenMessage":  "who deleted a message forgets it when it is gone and they have read 1,024 messages more",
 	"RecentlyHidden": "the last 64 times of each member of each conversation",
-	"Marked":         "a row for 1,024 messages that its owner has not read, with a byte for 8 of them",
+	"MessageBitmap":  "a row for 1,024 messages that its owner has not read, with a byte for 8 of them",
 	"ViewChange":     "two for each time that somebody has come to a channel, but one for each of its events at most",
 }
 
@@ -113,7 +113,7 @@ func printCensus(all []sim.Census) {
 	}
 	cell := func(n sim.Counted) string { return fmt.Sprintf("%d %8dB", n.Rows, n.Bytes) }
 	line("day", func(c sim.Census) string { return fmt.Sprint(c.Day) })
-	for _, name := range slices.DeleteFunc(sim.Tables(all), func(name string) bool { return name == "Stamped" || name == "TenantNumber" }) {
+	for _, name := range slices.DeleteFunc(sim.Tables(all), func(name string) bool { return name == "LastCommit" || name == "TenantNumber" }) {
 		line(name, func(c sim.Census) string { return cell(c.Tables[name]) })
 	}
 	line("all", func(c sim.Census) string { return cell(c.All) })

@@ -66,7 +66,7 @@ func newFilesFixture(b *testing.B, files int) *filesFixture {
 			file := &pb.OwnFile{State: pb.OwnFile_READY, Name: "old", Length: benchFileBytes, Content: content, Uses: 1, Metadata: &pb.FileMetadata{Mime: "application/octet-stream", Bytes: benchFileBytes}}
 			writes = append(writes,
 				row(tablePrefix(entity.User(1, fmt.Sprint("u", i%benchOwners)), ownFileTable).U64(uint64(i+1)), file),
-				row(tablePrefix(entity.Name(1, "shelf "+content[:1]), blobIndexTable).Str(content), &pb.IndexedBlob{Object: object, Bytes: benchFileBytes, Files: 1}))
+				row(tablePrefix(entity.Name(1, "shard "+content[:1]), blobIndexTable).Str(content), &pb.IndexedBlob{Object: object, Bytes: benchFileBytes, Files: 1}))
 			if len(writes) == 100_000 || i == files-1 {
 				commit(writes...)
 				writes = nil

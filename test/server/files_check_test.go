@@ -110,12 +110,12 @@ func TestACheckKeepsNeededObjectsThatNoShelfHas(t *testing.T) {
 	must(t, err)
 	commitTo(t, s.Dir, func(commit func(...entity.Write)) {
 		for i := range 16 {
-			shelf := entity.Name(1, fmt.Sprintf("shelf %x", i))
+			shelf := entity.Name(1, fmt.Sprintf("shard %x", i))
 			commit(entity.Write{Key: tablePrefix(shelf, blobIndexTable), End: tablePrefix(shelf, blobIndexTable+1)})
 		}
 		from := entity.User(1, "bob")
 		key := append(entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0), 0, 7) // Kind 0, table of the dead letters.
-		for _, ref := range []entity.Ref{from, entity.Name(1, "shelf a")} {
+		for _, ref := range []entity.Ref{from, entity.Name(1, "shard a")} {
 			key = append(key.U32(uint32(ref.Tenant)), byte(ref.Kind)).U64(ref.ID)
 		}
 		commit(entity.Write{Key: key.U64(1), Val: letter})

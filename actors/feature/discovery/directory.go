@@ -35,7 +35,7 @@ var (
 )
 
 // shardName has a space, which keeps it apart from usernames.
-func shardName(shard uint32) string { return fmt.Sprint("shelf ", shard) }
+func shardName(shard uint32) string { return fmt.Sprint("shard ", shard) }
 
 // listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a meetup, by time.
 func listsOf(key pb.DirectoryEntryKey, entry *pb.DirectoryEntry) (rows []pb.KeyedEntryKey) {

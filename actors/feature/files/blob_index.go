@@ -22,7 +22,7 @@ var (
 )
 
 // blobIndexName returns the name of the blob index for a text of hexadecimal digits. The space keeps it apart from usernames.
-func blobIndexName(digits string) string { return "shelf " + digits[:1] }
+func blobIndexName(digits string) string { return "shard " + digits[:1] }
 
 func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
 	return entity.Name(v.Self().Tenant, blobIndexName(digits))

@@ -22,7 +22,7 @@ const (
 	maxCasesOfOne = 50
 	// maxForOperator and maxForOperatorOfOne are the same for the operator, so that a flood of other reports keeps nothing from them.
 	maxForOperator, maxForOperatorOfOne = 100, 20
-	// maxStatements bounds the reports that a case keeps. Further ones are only counted, except the first that is grave.
+	// maxStatements bounds the reports that a case keeps. Further ones are only counted, except the first that is severe.
 	maxStatements = 10
 	// casesBatch is a page of cases.
 	casesBatch = 20
@@ -56,7 +56,7 @@ func (l *caseLoad) count(has, theirs bool) {
 
 func (l caseLoad) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
 
-// hasCapacity reports whether the operator has room for a case. Half of it is for grave ones, or an owner could fill it with trifles.
+// hasCapacity reports whether the operator has room for a case. Half of it is for severe ones, or an owner could fill it with trifles.
 func (l caseLoad) hasCapacity(c *pb.ReportCase) bool {
 	if c.Severe {
 		return l.within(maxForOperator, maxForOperatorOfOne)

@@ -260,7 +260,7 @@ func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedRespons
 }
 
 // objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
-// A grave reason makes another one, so that it reaches the operator also after a lighter report.
+// A severe reason makes another one, so that it reaches the operator also after a lighter report.
 func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseReport_Reason) uint64 {
 	about := found.About
 	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq, about.EditedAt)
@@ -275,7 +275,7 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 		what += fmt.Sprint(about.Refs, found.Content.GetPost().GetText().GetText())
 	}
 	if isSevere(reason) {
-		what = "grave " + what
+		what = "severe " + what
 	}
 	return binary.BigEndian.Uint64(v.KeyedHash("reported objects", what)) >> (64 - entity.NumberBits)
 }

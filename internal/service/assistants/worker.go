@@ -307,7 +307,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"assistant", "ending"}),
 		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_assistant_tokens_total", Help: "Tokens that models have read and written for assistants.",
-		}, []string{"assistant", "way"}),
+		}, []string{"assistant", "direction"}),
 	}
 	return m, errors.Join(r.Register(m.open), r.Register(m.endings), r.Register(m.tokens))
 }

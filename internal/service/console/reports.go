@@ -29,7 +29,7 @@ type pendingCase struct {
 	Conversation uint64            `json:"conversation"`
 	Case         uint64            `json:"case"`
 	Kind         string            `json:"kind"`
-	Grave        bool              `json:"grave"`
+	Severe       bool              `json:"severe"`
 	Since        time.Time         `json:"since"`
 	Place        *conversationInfo `json:"place"`
 }

@@ -214,7 +214,7 @@ func TestAnchor_ReplacementWarnsAndLogs(t *testing.T) {
 	for _, e := range phone.do(&pb.SecurityLogRequest{}).(*pb.SecurityLogResponse).Entries {
 		log = append(log, e.What)
 	}
-	if !strings.HasPrefix(fmt.Sprint(log), "[TAKEN_BACK SIGNED_OUT SIGNED_IN CREDENTIAL_REPLACED CREDENTIAL_REPLACED") || phone.list().Former != nil {
+	if !strings.HasPrefix(fmt.Sprint(log), "[RECLAIMED SIGNED_OUT SIGNED_IN CREDENTIAL_REPLACED CREDENTIAL_REPLACED") || phone.list().Former != nil {
 		t.Errorf("the log has %v, and the list %v", log, phone.list())
 	}
 }

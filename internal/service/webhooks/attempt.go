@@ -116,17 +116,17 @@ type messageData struct {
 
 // messageContext describes where a message is posted and who can read it.
 type messageContext struct {
-	Type    string `json:"type"`
-	Under   uint64 `json:"under,omitempty"`
-	Post    uint64 `json:"post,omitempty"`
-	Readers string `json:"readers,omitempty"`
+	Type     string `json:"type"`
+	ParentID uint64 `json:"parent_id,omitempty"`
+	Post     uint64 `json:"post,omitempty"`
+	Readers  string `json:"readers,omitempty"`
 }
 
 func contextOf(s *pb.WebhookSetting) *messageContext {
 	if s == nil {
 		return nil
 	}
-	out := &messageContext{Type: s.Type.String(), Under: s.ParentId, Post: s.Post}
+	out := &messageContext{Type: s.Type.String(), ParentID: s.ParentId, Post: s.Post}
 	if s.Readers != 0 {
 		out.Readers = s.Readers.String()
 	}

@@ -19,7 +19,7 @@ interface OpenCase {
   conversation: number;
   case: number;
   kind: string;
-  grave: boolean;
+  severe: boolean;
   since: string;
   place?: ConversationInfo;
 }
@@ -82,7 +82,7 @@ export function Reports() {
                   (w) => (
                     <>
                       <a href={`#/reports/${w.conversation}-${w.case}`}>{kinds[w.kind]}</a>{' '}
-                      {w.grave && <span class="chip bad">Grave</span>}
+                      {w.severe && <span class="chip bad">Grave</span>}
                     </>
                   ),
                 ],
