@@ -21,14 +21,14 @@ import (
 )
 
 // FormatVersion is the format of a store, its rows and its files. A store of another
-// format is refused.
-const FormatVersion = 2
+// format is refused. Outbox and timer rows store method names, so renaming a method changes it.
+const FormatVersion = 3
 
 // These errors say why a directory is refused, and what to do.
 var (
 	ErrInUse             = errors.New("it is already open, in another process or in this one; stop that one first")
 	ErrForeign           = errors.New("the directory is not a store, because it has no file KITH, and it is not empty; choose an empty one")
-	ErrVersion           = errors.New("it was written by a different version of this program; use that version")
+	ErrVersion           = errors.New("it was written by a different version of this program; use that version, or start with an empty data folder")
 	ErrDamaged           = errors.New("the store is damaged; kith verify shows the damage, kith restore replaces the store by a backup or saves what is left")
 	ErrIncompleteRestore = errors.New("a restore into it was interrupted; run it again")
 	ErrMissing           = errors.New("there is no store")
@@ -62,7 +62,7 @@ type directory struct {
 
 // openDir creates cfg.Dir if it does not exist, locks it and checks its content. It
 // also checks before it locks, because locking creates a file, which must not happen in
-// a foreign directory.
+// a foreign directory or in a store of another format.
 func openDir(cfg *Config) (*directory, error) {
 	disk := cfg.disk()
 	if err := checkIncompleteRestore(cfg, disk); err != nil {
@@ -72,6 +72,9 @@ func openDir(cfg *Config) (*directory, error) {
 		return nil, err
 	}
 	if _, err := isStore(cfg, disk); err != nil {
+		return nil, err
+	}
+	if err := checkFormat(disk, cfg.Dir); err != nil {
 		return nil, err
 	}
 	lock, err := pebble.LockDirectory(cfg.Dir, locker{disk, cfg.ReadOnly})
@@ -322,7 +325,7 @@ func remove(disk vfs.FS, path string) error {
 // identity identifies and describes a store. It is stored as readable text:
 //
 //	kith store
-//	format 2
+//	format 3
 //	incarnation 00c0ffee00c0ffee
 //	secret 5eed…
 //	place 1766000000123456789 1766000000987654321
@@ -423,6 +426,22 @@ func parseIdentity(b []byte) (id identity, err error) {
 		return id, fmt.Errorf("%w: the file %s is intact, but has a format that this program does not know: %w", ErrVersion, identityFile, err)
 	}
 	return id, nil
+}
+
+// CheckFormat returns an error that wraps ErrVersion if dir holds a store of another format.
+// It writes nothing. A missing or damaged store is left for Open to report.
+func CheckFormat(dir string) error {
+	if err := checkFormat(vfs.Default, dir); err != nil {
+		return fmt.Errorf("cannot use the store in %s: %w", dir, err)
+	}
+	return nil
+}
+
+func checkFormat(disk vfs.FS, dir string) error {
+	if _, err := readIdentity(disk, disk.PathJoin(dir, identityFile)); errors.Is(err, ErrVersion) {
+		return err
+	}
+	return nil
 }
 
 func readIdentity(disk vfs.FS, path string) (identity, error) {

@@ -169,7 +169,7 @@ func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error)
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
 	c, err := f.readIdentity()
 	hasStore, storeErr := storage.IsStore(f.Store)
-	switch err = errors.Join(err, storeErr, c.checkSettings(s, f)); {
+	switch err = errors.Join(err, storeErr, f.checkFormat(), c.checkSettings(s, f)); {
 	case err != nil:
 		return err
 	case c != nil && c.Cluster != 0:
@@ -298,7 +298,7 @@ func requestJoin(ctx context.Context, l *transport, addrs []string, a joinReques
 				return given, nil
 			}
 			switch code := entity.Public(last).Code; {
-			case errors.Is(last, errWrongKey), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
+			case errors.Is(last, errWrongKey), errors.Is(last, errWrongFormat), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
 				code == entity.Exhausted && time.Since(began) > nameConflictTimeout:
 				return nil, fmt.Errorf("join the cluster at %s: %w", addr, last)
 			case statusOf(last) != 0:

@@ -233,6 +233,8 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer g.running.Done()
 	of, from, to := numberIn(r.Header.Get(clusterField)), numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
 	switch {
+	case r.Header.Get(formatField) != ownFormat && (r.URL.Path == joinPath || g.transport.isMember(r.TLS)):
+		refuse(w, http.StatusUpgradeRequired, errWrongFormat)
 	case r.URL.Path == joinPath:
 		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
 		jsonHandler(g.handleJoin)(w, r)

@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -25,7 +26,7 @@ import (
 	"kith/actors/entity"
 )
 
-// All members have the same key, and accept only that one. There is no authority, no name and no date in it: a node
+// All members have the same key, and accept only that one. There is no authority, no host name and no date in it: a node
 // with a wrong clock or a new address still gets in, and whoever is a member has the whole store anyway.
 
 // transport makes authenticated requests to other nodes.
@@ -60,7 +61,7 @@ var errWrongKey = errors.New("it has another key: it belongs to another cluster,
 // newTransport returns a transport with the cluster's key.
 func newTransport(seed []byte) (*transport, error) {
 	key := ed25519.NewKeyFromSeed(seed)
-	template := &x509.Certificate{}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: ownFormat}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("make the cluster's certificate: %w", err)
@@ -85,6 +86,9 @@ func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 				VerifyConnection: func(s tls.ConnectionState) error {
 					if !l.isMember(&s) {
 						return errWrongKey
+					}
+					if s.PeerCertificates[0].Subject.CommonName != ownFormat {
+						return errWrongFormat
 					}
 					return nil
 				},
@@ -146,6 +150,7 @@ func (l *transport) request(ctx context.Context, to address, method, path string
 	for field, number := range map[string]uint64{clusterField: l.cluster, fromField: l.id, toField: to.id} {
 		req.Header.Set(field, strconv.FormatUint(number, 10))
 	}
+	req.Header.Set(formatField, ownFormat)
 	req.Header.Set(addrField, l.addr)
 	client := l.rpcs
 	if method == streamMethod {

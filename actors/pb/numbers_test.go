@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/pb"
+	"kith/storage"
 )
 
 const golden = "testdata/numbers.golden"
@@ -62,7 +63,7 @@ func method(m protoreflect.MethodDescriptor) *pb.Op {
 	return proto.GetExtension(m.Options(), pb.E_Op).(*pb.Op)
 }
 
-// lines is the golden file: first the numbers, then the shape of every message
+// lines is the golden file: the storage format, the numbers, then the shape of every message
 // and enum that is stored, directly or inside another.
 func (c *contract) lines() []string {
 	var numbers []string
@@ -76,6 +77,7 @@ func (c *contract) lines() []string {
 		numbers = append(numbers, fmt.Sprintf("event %#02x %s %s since %d", event(m).Number, m.Name(), event(m).Class, event(m).Since))
 		stored.message(m)
 	}
+	// Outbox, timer and dead letter rows store the name of a method, even of an internal one.
 	for _, m := range c.methods {
 		numbers = append(numbers, fmt.Sprintf("method %s.%s since %d", m.Parent().Name(), m.Name(), method(m).Since))
 	}
@@ -83,7 +85,7 @@ func (c *contract) lines() []string {
 	for _, name := range slices.Sorted(maps.Keys(stored)) {
 		numbers = append(numbers, stored[name]...)
 	}
-	return numbers
+	return slices.Insert(numbers, 0, fmt.Sprint("format ", storage.FormatVersion))
 }
 
 // stored has the lines of each stored message and enum by its full name.
@@ -129,17 +131,21 @@ func all() *contract {
 
 func TestNumbersAreForEver(t *testing.T) {
 	got := all().lines()
+	text, err := os.ReadFile(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := strings.Split(strings.TrimSpace(string(text)), "\n")
+	if gone := removedMethods(want, got); len(gone) > 0 { // Not even -rewrite accepts this.
+		t.Fatalf("stored outbox and timer rows may name %q: keep these methods, or raise storage.FormatVersion. "+
+			"If no store has ever used one, delete its line from %s by hand", gone, golden)
+	}
 	if *rewrite {
 		if err := os.WriteFile(golden, []byte(strings.Join(got, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	text, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := strings.Split(strings.TrimSpace(string(text)), "\n")
 	for _, line := range want {
 		if !slices.Contains(got, line) {
 			t.Errorf("gone: %s", line)
@@ -155,4 +161,26 @@ func TestNumbersAreForEver(t *testing.T) {
 	}
 	t.Errorf("the numbers differ from %s: append, reserve, never reuse. "+
 		"If rows and clients that exist can still be read, run go test ./actors/pb -rewrite and commit the file", golden)
+}
+
+// removedMethods returns the methods that are gone although the storage format is the same.
+func removedMethods(before, after []string) (gone []string) {
+	if before[0] != after[0] {
+		return nil
+	}
+	for _, line := range before {
+		if strings.HasPrefix(line, "method ") && !slices.Contains(after, line) {
+			gone = append(gone, strings.Fields(line)[1])
+		}
+	}
+	return gone
+}
+
+func TestNumbers_RenamedMethodNeedsNewFormat(t *testing.T) {
+	before := []string{"format 3", "method Pins.Pin since 1"}
+	for format, want := range map[string][]string{"format 3": {"Pins.Pin"}, "format 4": nil} {
+		if got := removedMethods(before, []string{format, "method Pins.Add since 1"}); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", format, got, want)
+		}
+	}
 }

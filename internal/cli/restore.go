@@ -91,6 +91,9 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if err := storage.CheckFormat(from); err != nil {
+		return err
+	}
 	if err := datadir.MayRestore(c.Dest); err != nil {
 		return err
 	}

@@ -311,13 +311,13 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 	}
 	d.sendReport(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_CHILD_SAFETY})
 	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Severe != 1 {
-		t.Errorf("the operator has %v, want a grave case", all)
+		t.Errorf("the operator has %v, want a severe case", all)
 	}
 	for range 9 {
 		d.sendReport(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "harmless"), Reason: pb.CaseReport_ILLEGAL})
 	}
 	if _, err := d.Try(witness, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "vile"), Reason: pb.CaseReport_ILLEGAL}); err == nil {
-		t.Error("a grave report is accepted, though the operator has no room for it")
+		t.Error("a severe report is accepted, though the operator has no room for it")
 	}
 }
 

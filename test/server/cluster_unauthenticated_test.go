@@ -6,10 +6,12 @@ import (
 	"io"
 	"net"
 	"os"
+	"strconv"
 	"testing"
 	"time"
 
 	"kith/internal/server/servertest"
+	"kith/storage"
 )
 
 // stallJoinRequest begins to ask a node to let it join, and never finishes.
@@ -20,7 +22,7 @@ func stallJoinRequest(t *testing.T, address string) net.Conn {
 	})
 	must(t, err)
 	t.Cleanup(func() { _ = c.NetConn().Close() }) // The node may have closed it.
-	_, err = io.WriteString(c, "POST /join HTTP/1.1\r\nHost: kith\r\nContent-Length: 100\r\n\r\n{")
+	_, err = io.WriteString(c, "POST /join HTTP/1.1\r\nHost: kith\r\nKith-Format: "+strconv.Itoa(storage.FormatVersion)+"\r\nContent-Length: 100\r\n\r\n{")
 	must(t, err)
 	return c
 }
