@@ -85,10 +85,10 @@ type AlbumView struct {
 	At              int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`          // Unix milliseconds.
 	Shared          bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Other members may add to it.
 	About           uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, if the caller may read that.
-	Items           uint32                 `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`    // Their number: without those that a plea hides, but with others that the caller may not see.
+	Items           uint32                 `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`    // Their number: without those that a removal request hides, but with others that the caller may not see.
 	Preview         []*AlbumItemView       `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to six items: the cover, then the latest ones.
 	MayAdd          bool                   `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
-	PendingRemoval  uint32                 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items about which the caller can answer a plea.
+	PendingRemoval  uint32                 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items about which the caller can answer a removal request.
 	RemovalRequests []*OwnRemovalRequest   `protobuf:"bytes,11,rep,name=removal_requests,json=removalRequests,proto3" json:"removal_requests,omitempty"` // Of the caller.
 	OnWeb           bool                   `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                              // It is on the open web whenever its tribe is. Tell those who add to it.
 	unknownFields   protoimpl.UnknownFields
@@ -209,7 +209,7 @@ func (x *AlbumView) GetOnWeb() bool {
 	return false
 }
 
-// An AlbumItemView is a picture or a film in an album.
+// An AlbumItemView is an image or a video in an album.
 type AlbumItemView struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -218,7 +218,7 @@ type AlbumItemView struct {
 	By        string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // User id of whoever has added it.
 	At        int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	MayRemove bool                   `protobuf:"varint,6,opt,name=may_remove,json=mayRemove,proto3" json:"may_remove,omitempty"`
-	// Only for those who can answer a plea: when it lapses, in Unix milliseconds; 0: there is none.
+	// Only for those who can answer a removal request: when it lapses, in Unix milliseconds; 0: there is none.
 	RemovalDeadline int64 `protobuf:"varint,7,opt,name=removal_deadline,json=removalDeadline,proto3" json:"removal_deadline,omitempty"`
 	Hidden          bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // From all others, and it is removed at that time.
 	unknownFields   protoimpl.UnknownFields
@@ -311,7 +311,7 @@ func (x *AlbumItemView) GetHidden() bool {
 	return false
 }
 
-// An OwnRemovalRequest says what has become of a plea of the caller.
+// An OwnRemovalRequest says what has become of a removal request of the caller.
 type OwnRemovalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ItemId        uint64                 `protobuf:"varint,1,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
@@ -860,7 +860,7 @@ type AlbumItemsRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // 60 is the default and the maximum.
-	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Only those about which the caller can answer a plea.
+	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Only those about which the caller can answer a removal request.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1931,7 +1931,7 @@ type AlbumSettings struct {
 	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"`
 	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // The item may be gone.
 	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // Of an item.
-	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // For each item that was removed because nobody has answered a plea: the member who had added it.
+	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // For each item that was removed because nobody has answered a removal request: the member who had added it.
 	Barred        []uint64               `protobuf:"fixed64,6,rep,packed,name=barred,proto3" json:"barred,omitempty"`          // The fingerprints of the latest 500 files that cannot be added again.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2016,8 +2016,8 @@ type AlbumEntry struct {
 	Item               *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
 	Caption            string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
 	At                 int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                                             // Unix milliseconds.
-	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Since when a plea waits; 0: none does.
-	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // By a plea.
+	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Since when a removal request waits; 0: none does.
+	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // By a removal request.
 	EditedAt           int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`                                 // Of the caption, in Unix milliseconds; 0: never.
 	Fingerprint        uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`                                          // A keyed hash of the bytes of its file, which is different in each album.
 	unknownFields      protoimpl.UnknownFields
@@ -2320,7 +2320,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
 	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed\x12\x16\n" +
-	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\x8a\x03\n" +
+	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\x89\x03\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
@@ -2330,7 +2330,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x14removal_requested_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\x12removalRequestedAt\x12\x1c\n" +
 	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:x\x9a\xb5\x18t\b\xd9\x03\x1a=to show the pictures and films that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe5\x02\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:w\x9a\xb5\x18s\b\xd9\x03\x1a<to show the images and videos that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe4\x02\n" +
 	"\x0eRemovalRequest\x129\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -2343,7 +2343,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"\x06LAPSED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"UNANSWERED\x10\x04:\x87\x01\x9a\xb5\x18\x82\x01\b\xda\x03\x1a>to have a picture of them removed, and to tell them the answer*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
+	"UNANSWERED\x10\x04:\x86\x01\x9a\xb5\x18\x81\x01\b\xda\x03\x1a=to have an image of them removed, and to tell them the answer*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
 	"\x06Albums\x12^\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +

@@ -1079,7 +1079,7 @@ func (x *DirectAccess) GetDeclined() bool {
 // RequestQuota says how many strangers the user has asked lately: for a direct conversation, or to follow them.
 type RequestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.DailyQuota.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -1641,7 +1641,7 @@ func (*ReviewListingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
-// DirectoryListing says what a shelf was last told of this conversation or page, or of a meetup here.
+// DirectoryListing says what a directory shard was last told of this conversation or page, or of a meetup here.
 type DirectoryListing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"` // From 1.

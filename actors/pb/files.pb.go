@@ -130,7 +130,7 @@ type BeginFileRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Bytes     uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Name      string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Only its last part is kept. Others see it only if the file is sent as a document.
-	// The media type that the file should have. One that claims to be a picture, a sound or a film, and is
+	// The media type that the file should have. One that claims to be an image, a sound or a video, and is
 	// none, is refused at its end.
 	Mime string `protobuf:"bytes,4,opt,name=mime,proto3" json:"mime,omitempty"`
 	// Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document.
@@ -564,7 +564,7 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{6}
 }
 
-// A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
+// A FilePlace names a file, and where the caller has seen it: in a message, or as the image of a person.
 // For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -896,7 +896,7 @@ func (x *OpenOnceRequest) GetSeq() uint64 {
 
 type OpenOnceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long this device can fetch the picture.
+	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long this device can fetch the image.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3520,7 +3520,7 @@ func (x *FileSpace) GetLastId() uint64 {
 type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Refs  []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
-	// The rest is for a picture that opens once.
+	// The rest is for an image that opens once.
 	Until         int64  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`       // Then its use ends, in Unix milliseconds; 0: it is another kind of message.
 	Unopened      uint32 `protobuf:"varint,3,opt,name=unopened,proto3" json:"unopened,omitempty"` // The recipients who have not opened it.
 	Closed        bool   `protobuf:"varint,4,opt,name=closed,proto3" json:"closed,omitempty"`     // Its use has ended.
@@ -3586,7 +3586,7 @@ func (x *MessageFiles) GetClosed() bool {
 	return false
 }
 
-// OpenedOnce says that a member has opened a picture that opens once.
+// OpenedOnce says that a member has opened an image that opens once.
 type OpenedOnce struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
@@ -3782,7 +3782,7 @@ func (x *DiscardedObject) GetObject() string {
 	return ""
 }
 
-// BlobIndexSize is the size of a shelf.
+// BlobIndexSize is the size of one shard of the blob index.
 type BlobIndexSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // Of its objects.
@@ -4053,11 +4053,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
 	"\bunopened\x18\x03 \x01(\rR\bunopened\x12\x16\n" +
-	"\x06closed\x18\x04 \x01(\bR\x06closed:I\x9a\xb5\x18E\b\xa2\x02\x1a7to delete files with the last message that carries them0\x03@\x01J\x01\x01X\x02\"\x88\x01\n" +
+	"\x06closed\x18\x04 \x01(\bR\x06closed:I\x9a\xb5\x18E\b\xa2\x02\x1a7to delete files with the last message that carries them0\x03@\x01J\x01\x01X\x02\"\x87\x01\n" +
 	"\n" +
 	"OpenedOnce\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:R\x9a\xb5\x18N\b\xa3\x02\x1a$to let them open a picture only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"Z\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:Q\x9a\xb5\x18M\b\xa3\x02\x1a#to let them open an image only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"Z\n" +
 	"\n" +
 	"FileSender:L\x9a\xb5\x18H\b\xa4\x02\x1a:to find the messages with their files when they are erased0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +

@@ -4035,7 +4035,7 @@ func (x *Invitation) GetAt() int64 {
 type Adder struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"`
-	CountsUntil     int64                  `protobuf:"varint,2,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
+	CountsUntil     int64                  `protobuf:"varint,2,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.DailyQuota.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -4084,7 +4084,7 @@ func (x *Adder) GetCountsUntil() int64 {
 	return 0
 }
 
-// GroupAddQuota has the time of the ration of all whom the user has not chosen: see user.Ration.
+// GroupAddQuota has the time of the daily quota of all whom the user has not chosen: see user.DailyQuota.
 type GroupAddQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AddedUntil    int64                  `protobuf:"varint,2,opt,name=added_until,json=addedUntil,proto3" json:"added_until,omitempty"`
@@ -4129,7 +4129,7 @@ func (x *GroupAddQuota) GetAddedUntil() int64 {
 	return 0
 }
 
-// ChannelInviteQuota counts the invitations to a channel, and limits those who may not see its members: see user.Ration.
+// ChannelInviteQuota counts the invitations to a channel, and limits those who may not see its members: see user.DailyQuota.
 type ChannelInviteQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`

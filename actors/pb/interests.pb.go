@@ -373,7 +373,7 @@ func (x *OwnInterests) GetPaused() bool {
 // InterestQuota counts the tags that the user has added. It stays when the tags are deleted.
 type InterestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.Ration.
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.DailyQuota.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -341,7 +341,7 @@ func (x *StoredReply) GetListed() []byte {
 	return nil
 }
 
-// Origin is written once, together with the first event of an entity. Its stamp is part of the
+// Origin is written once, together with the first event of an entity. Its revision is part of the
 // log's epoch.
 type Origin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1051,7 +1051,7 @@ func (x *ClockLag) GetBy() int64 {
 	return 0
 }
 
-// ConsumerProgress says how far a follower has come.
+// ConsumerProgress says how far a consumer has come.
 type ConsumerProgress struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
@@ -1059,7 +1059,7 @@ type ConsumerProgress struct {
 	// While it reads all logs, the key of the last event that it has handled there.
 	Read    []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	StuckAt int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // Since when it cannot read the next row, in Unix milliseconds; 0: it can.
-	// Only for a follower that begins with an event: the tenants in which that has happened, in ascending order.
+	// Only for a consumer that begins with an event: the tenants in which that has happened, in ascending order.
 	Begun         []uint32 `protobuf:"varint,5,rep,packed,name=begun,proto3" json:"begun,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1130,7 +1130,7 @@ func (x *ConsumerProgress) GetBegun() []uint32 {
 	return nil
 }
 
-// A Journal row names the events of one commit that somebody follows. The first elements of all
+// A Journal row names the events of one commit that have a consumer. The first elements of all
 // lists belong to the first event, and so on.
 type Journal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1448,10 +1448,10 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\x12\x14\n" +
 	"\x05heard\x18\x03 \x01(\x04R\x05heard\x12\x1a\n" +
-	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"~\n" +
+	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"\x8c\x01\n" +
 	"\fLogTimeBound\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x04R\athrough\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:D\x9a\xb5\x18@\b\r\x1a6to let go in time of what was stamped with a later one0\x03@\x01X\x01\"\xe3\x02\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:R\x9a\xb5\x18N\b\r\x1aDto expire events on time although a wrong clock has dated them later0\x03@\x01X\x01\"\xe3\x02\n" +
 	"\n" +
 	"LastCommit\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x0e\n" +

@@ -27,7 +27,7 @@ type PrivacyAction int32
 
 const (
 	PrivacyAction_PRIVACY_ACTION_UNSPECIFIED PrivacyAction = 0
-	PrivacyAction_SEE_PROFILE                PrivacyAction = 1 // The picture, and the bio unless SEE_BIO says otherwise.
+	PrivacyAction_SEE_PROFILE                PrivacyAction = 1 // The image, and the bio unless SEE_BIO says otherwise.
 	PrivacyAction_SEE_PRESENCE               PrivacyAction = 2 // Whether they are online, when they were last seen, and their status.
 	PrivacyAction_SEND_MESSAGE               PrivacyAction = 3 // Write to them. People who may not can send a request instead.
 	PrivacyAction_INVITE                     PrivacyAction = 4 // Add them to groups and channels. People who may not can send an invitation.

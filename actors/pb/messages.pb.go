@@ -2336,7 +2336,7 @@ func (x *TextEntity) GetValue() string {
 }
 
 // Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
-// rest, and the size and the blur of a picture.
+// rest, and the size and the blur of an image.
 type Media struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // Refs of this server begin with "kith-". Others are the app's, and are only stored.
@@ -2403,7 +2403,7 @@ type Image struct {
 	Width         uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	Caption       string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
-	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash, to show until the picture has loaded.
+	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash, to show until the image has loaded.
 	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2625,7 +2625,7 @@ func (x *Video) GetPoster() *Image {
 	return nil
 }
 
-// An Album has two to ten pictures and films.
+// An Album has two to ten images and videos.
 type Album struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*Album_Item          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
@@ -2678,7 +2678,7 @@ func (x *Album) GetCaption() string {
 	return ""
 }
 
-// A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
+// A Post has a text of up to 5,000 characters, up to nine images and videos, and a link; at least one of them. It can only
 // be sent in a tribe or on a page, where all other types of content are posts, too.
 type Post struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`

@@ -35,8 +35,8 @@ const (
 	PostNotice_CANCELLED            PostNotice_Why = 7 // The post may be gone, too.
 	PostNotice_TOMORROW             PostNotice_Why = 8
 	PostNotice_IN_AN_HOUR           PostNotice_Why = 9
-	PostNotice_REMOVAL_DECIDED      PostNotice_Why = 16 // The post is an album, and a plea of the user has ended: see Albums.RequestRemoval.
-	PostNotice_REMOVAL_REQUESTED    PostNotice_Why = 17 // The post is an album, and the user can answer a plea.
+	PostNotice_REMOVAL_DECIDED      PostNotice_Why = 16 // The post is an album, and a removal request of the user has ended: see Albums.RequestRemoval.
+	PostNotice_REMOVAL_REQUESTED    PostNotice_Why = 17 // The post is an album, and the user can answer a removal request.
 	// These have no post.
 	PostNotice_ASKED_TO_JOIN PostNotice_Why = 32 // Somebody waits for the user to let them into the tribe.
 	PostNotice_REPORTED      PostNotice_Why = 33 // A report waits for the user, who is a moderator.

@@ -709,7 +709,7 @@ type Table struct {
 	Purpose   string `protobuf:"bytes,3,opt,name=purpose,proto3" json:"purpose,omitempty"` // The purpose for which the data is stored.
 	Export    string `protobuf:"bytes,5,opt,name=export,proto3" json:"export,omitempty"`   // The place in that person's data export; empty: it is not exported.
 	Erase     Erase  `protobuf:"varint,6,opt,name=erase,proto3,enum=kith.v1.Erase" json:"erase,omitempty"`
-	// The table has a field `fixed64 stamp` with a number up to 15: the commit that last wrote
+	// The table has a field `fixed64 revision` with a number up to 15: the commit that last wrote
 	// the row. Queries can read it. A command reads 0 and must not change it.
 	Revisioned    bool   `protobuf:"varint,7,opt,name=revisioned,proto3" json:"revisioned,omitempty"`
 	Since         uint32 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`

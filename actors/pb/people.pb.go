@@ -1132,7 +1132,7 @@ func (*SpendQuotaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{16}
 }
 
-// A DailyQuota is a daily ration of something that the user does: see user.Ration.
+// A DailyQuota is a daily quota of something that the user does: see user.DailyQuota.
 type DailyQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`

@@ -28,7 +28,7 @@ type ChangeProfileRequest struct {
 	FirstName *string                `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3,oneof" json:"first_name,omitempty"`
 	LastName  *string                `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3,oneof" json:"last_name,omitempty"`
 	Bio       *string                `protobuf:"bytes,4,opt,name=bio,proto3,oneof" json:"bio,omitempty"`
-	// The ref of a picture that the caller has uploaded, or any text that does not begin with "kith-".
+	// The ref of an image that the caller has uploaded, or any text that does not begin with "kith-".
 	Avatar *string `protobuf:"bytes,5,opt,name=avatar,proto3,oneof" json:"avatar,omitempty"`
 	// In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the
 	// reader.

@@ -910,7 +910,7 @@ func (x *RoomPeopleRequest) GetLimit() uint32 {
 
 type RoomPeopleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other standings than ADMIN and OWNER.
+	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other statuss than ADMIN and OWNER.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`  // Of all who are there.
 	unknownFields protoimpl.UnknownFields
@@ -2124,7 +2124,7 @@ func (x *RoomAttributeSet) GetValue() string {
 	return ""
 }
 
-// RoomStatusChanged tells somebody who is in a room their new standing.
+// RoomStatusChanged tells somebody who is in a room their new status.
 type RoomStatusChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          RoomStatus_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"`

@@ -234,7 +234,7 @@ type CreateTribeRequest struct {
 	Description string                  `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                                     // Up to 1,000 characters.
 	Rules       string                  `protobuf:"bytes,5,opt,name=rules,proto3" json:"rules,omitempty"`                                                 // Up to 4,000 characters.
 	Tags        []string                `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`                                                   // Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case.
-	Cover       string                  `protobuf:"bytes,7,opt,name=cover,proto3" json:"cover,omitempty"`                                                 // Ref of a picture that the caller has uploaded.
+	Cover       string                  `protobuf:"bytes,7,opt,name=cover,proto3" json:"cover,omitempty"`                                                 // Ref of an image that the caller has uploaded.
 	Home        string                  `protobuf:"bytes,8,opt,name=home,proto3" json:"home,omitempty"`                                                   // An H3 cell of resolution 6, in hexadecimal digits.
 	Question    string                  `protobuf:"bytes,9,opt,name=question,proto3" json:"question,omitempty"`                                           // For those who ask to join. Up to 300 characters.
 	// A hidden tribe is always INVITED. The default of a public one is OPEN, and a listed one takes requests.
@@ -4733,7 +4733,7 @@ func (x *ContentRemoved) GetNotice() *RemovalNotice {
 	return nil
 }
 
-// ReportEscalated is only for webhooks: a case waits for the operator, or has become grave.
+// ReportEscalated is only for webhooks: a case waits for the operator, or has become severe.
 type ReportEscalated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Report        *OperatorCase          `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
@@ -5706,7 +5706,7 @@ func (x *SentReport) GetText() string {
 	return ""
 }
 
-// ReportQuota has the time of a ration: see user.Ration.
+// ReportQuota has the time of a daily quota: see user.DailyQuota.
 type ReportQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`

@@ -1281,11 +1281,11 @@ type Act_GoOn struct {
 }
 
 type Act_Mark struct {
-	Mark string `protobuf:"bytes,26,opt,name=mark,proto3,oneof"` // Puts a stamped row.
+	Mark string `protobuf:"bytes,26,opt,name=mark,proto3,oneof"` // Puts a row with a revision.
 }
 
 type Act_Recall struct {
-	Recall string `protobuf:"bytes,27,opt,name=recall,proto3,oneof"` // Replies the stamp of one, as it is seen.
+	Recall string `protobuf:"bytes,27,opt,name=recall,proto3,oneof"` // Replies the revision of one, as it is seen.
 }
 
 type Act_Ask struct {
@@ -1753,7 +1753,7 @@ func (x *Count) GetN() int64 {
 	return 0
 }
 
-// Mark is a stamped table, by key.
+// Mark is a table with revisions, by key.
 type Mark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	N             int64                  `protobuf:"varint,1,opt,name=n,proto3" json:"n,omitempty"`

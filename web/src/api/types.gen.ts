@@ -98,9 +98,9 @@ export interface Methods {
   /** Items returns the items of an album that the caller may see, in the order in which they were added. */
   'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
   /**
-   * Add adds pictures and films that the caller has uploaded. They need the right ADD_TO_ALBUMS, and the album must be
+   * Add adds images and videos that the caller has uploaded. They need the right ADD_TO_ALBUMS, and the album must be
    * theirs or shared; to that of somebody else they can add 100. An album with items of others cannot get more readers. A file that
-   * others have removed from the album, or that was removed after a plea, cannot be added to it again.
+   * others have removed from the album, or that was removed after a removal request, cannot be added to it again.
    */
   'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
   /** Caption changes the caption of an item that the caller has added. */
@@ -108,13 +108,13 @@ export interface Methods {
   /** Remove deletes an item. Whoever has added it may, also after they have left, and so may the album's maker and moderators. */
   'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * RequestRemoval says "I am in this picture, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
+   * RequestRemoval says "I am in this image, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
    * moderators get a notice that names nobody, and answer with Remove or DeclineRemoval; then the caller gets a notice. Meanwhile the
-   * item is hidden, and without an answer it is removed. But pleas hide at most a quarter of an album, of what one
+   * item is hidden, and without an answer it is removed. But removal requests hide at most a quarter of an album, of what one
    * person has added a quarter or five items, and those of one person five items: further ones only wait for an answer.
    */
   'Albums.RequestRemoval': [RequestRemovalRequest, RequestRemovalResponse];
-  /** DeclineRemoval declines the pleas about an item, which is then shown again. Whoever has added it and moderators may. */
+  /** DeclineRemoval declines the removal requests about an item, which is then shown again. Whoever has added it and moderators may. */
   'Albums.DeclineRemoval': [DeclineRemovalRequest, DeclineRemovalResponse];
   /** List returns the assistants, and how many questions the caller has left. */
   'Assistants.List': [ListAssistantsRequest, ListAssistantsResponse];
@@ -453,9 +453,9 @@ export interface Methods {
   'Files.Link': [LinkFileRequest, LinkFileResponse];
   /** Shared returns the messages of a conversation that carry files, the latest first. */
   'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
-  /** Open opens a picture that each recipient can see only once. This device can then fetch it for a minute. */
+  /** Open opens an image that each recipient can see only once. This device can then fetch it for a minute. */
   'Files.Open': [OpenOnceRequest, OpenOnceResponse];
-  /** Openable says whether the caller can still open such a picture. */
+  /** Openable says whether the caller can still open such an image. */
   'Files.Openable': [OpenableRequest, OpenableResponse];
   /**
    * Rules returns how somebody can become a friend of a person: of the caller, or of somebody
@@ -780,7 +780,7 @@ export interface Methods {
   'Privacy.Unblock': [UnblockRequest, UnblockResponse];
   /** Blocked lists the people whom the caller has blocked. */
   'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
-  /** Change changes the caller's name, picture, bio, gender or shown phone number. */
+  /** Change changes the caller's name, image, bio, gender or shown phone number. */
   'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
   /**
    * ClaimName gives a username to the caller. It is refused if somebody else has this
@@ -869,11 +869,11 @@ export interface Methods {
    */
   'Rooms.SetStatus': [SetRoomStatusRequest, SetRoomStatusResponse];
   /**
-   * AnswerOffer accepts or declines the role that the caller was offered. An offer ends when the person's standing is set, and when
+   * AnswerOffer accepts or declines the role that the caller was offered. An offer ends when the person's status is set, and when
    * the room gets another owner. A block between the owner and an admin ends the role of the admin.
    */
   'Rooms.AnswerOffer': [AnswerRoomOfferRequest, AnswerRoomOfferResponse];
-  /** Statuses lists everybody who has a standing. Only admins may call it. */
+  /** Statuses lists everybody who has a status. Only admins may call it. */
   'Rooms.Statuses': [RoomStatusesRequest, RoomStatusesResponse];
   /** SetAttribute stores a value for apps, such as the address of a stream. Only admins may do this. A room has at most 100. */
   'Rooms.SetAttribute': [SetRoomAttributeRequest, SetRoomAttributeResponse];
@@ -1062,7 +1062,7 @@ export interface Methods {
    * for the operator alone. Use Groups to restrict or ban somebody.
    */
   'Reports.Decide': [DecideReportRequest, DecideReportResponse];
-  /** Waiting lists the cases that are for the operator, in all tribes and pages: the grave ones first, then the oldest. */
+  /** Waiting lists the cases that are for the operator, in all tribes and pages: the severe ones first, then the oldest. */
   'Reports.Waiting': [WaitingReportsRequest, WaitingReportsResponse];
   /** Notices lists what moderators have removed of the caller's, and why, the latest first. */
   'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
@@ -1763,7 +1763,7 @@ export interface TextEntity {
 
 /**
  * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
- * rest, and the size and the blur of a picture.
+ * rest, and the size and the blur of an image.
  */
 export interface Media {
   /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
@@ -1777,7 +1777,7 @@ export interface Image {
   width?: number;
   height?: number;
   caption?: string;
-  /** A ThumbHash, to show until the picture has loaded. */
+  /** A ThumbHash, to show until the image has loaded. */
   blur?: string;
   /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
   once?: boolean;
@@ -1806,14 +1806,14 @@ export interface AlbumItem {
   video?: Video;
 }
 
-/** An Album has two to ten pictures and films. */
+/** An Album has two to ten images and videos. */
 export interface Album {
   items?: AlbumItem[];
   caption?: string;
 }
 
 /**
- * A Post has a text of up to 5,000 characters, up to nine pictures and films, and a link; at least one of them. It can only
+ * A Post has a text of up to 5,000 characters, up to nine images and videos, and a link; at least one of them. It can only
  * be sent in a tribe or on a page, where all other types of content are posts, too.
  */
 export interface Post {
@@ -2423,12 +2423,12 @@ export interface AlbumView {
   shared?: boolean;
   /** Seq of the post that it belongs to, if the caller may read that. */
   about?: number;
-  /** Their number: without those that a plea hides, but with others that the caller may not see. */
+  /** Their number: without those that a removal request hides, but with others that the caller may not see. */
   items?: number;
   /** Up to six items: the cover, then the latest ones. */
   preview?: AlbumItemView[];
   may_add?: boolean;
-  /** The number of items about which the caller can answer a plea. */
+  /** The number of items about which the caller can answer a removal request. */
   pending_removal?: number;
   /** Of the caller. */
   removal_requests?: OwnRemovalRequest[];
@@ -2436,7 +2436,7 @@ export interface AlbumView {
   on_web?: boolean;
 }
 
-/** An AlbumItemView is a picture or a film in an album. */
+/** An AlbumItemView is an image or a video in an album. */
 export interface AlbumItemView {
   id?: number;
   item?: AlbumItem;
@@ -2446,13 +2446,13 @@ export interface AlbumItemView {
   /** Unix milliseconds. */
   at?: number;
   may_remove?: boolean;
-  /** Only for those who can answer a plea: when it lapses, in Unix milliseconds; 0: there is none. */
+  /** Only for those who can answer a removal request: when it lapses, in Unix milliseconds; 0: there is none. */
   removal_deadline?: number;
   /** From all others, and it is removed at that time. */
   hidden?: boolean;
 }
 
-/** An OwnRemovalRequest says what has become of a plea of the caller. */
+/** An OwnRemovalRequest says what has become of a removal request of the caller. */
 export interface OwnRemovalRequest {
   item_id?: number;
   state?: RemovalRequestState;
@@ -2527,7 +2527,7 @@ export interface AlbumItemsRequest {
   cursor?: string;
   /** 60 is the default and the maximum. */
   limit?: number;
-  /** Only those about which the caller can answer a plea. */
+  /** Only those about which the caller can answer a removal request. */
   pending_removal?: boolean;
 }
 
@@ -3338,7 +3338,7 @@ export interface ConsentWithdrawn {
  */
 export type PrivacyAction =
   | 'PRIVACY_ACTION_UNSPECIFIED'
-  /** The picture, and the bio unless SEE_BIO says otherwise. */
+  /** The image, and the bio unless SEE_BIO says otherwise. */
   | 'SEE_PROFILE'
   /** Whether they are online, when they were last seen, and their status. */
   | 'SEE_PRESENCE'
@@ -4228,9 +4228,9 @@ export type PostNoticeWhy =
   | 'CANCELLED'
   | 'TOMORROW'
   | 'IN_AN_HOUR'
-  /** The post is an album, and a plea of the user has ended: see Albums.RequestRemoval. */
+  /** The post is an album, and a removal request of the user has ended: see Albums.RequestRemoval. */
   | 'REMOVAL_DECIDED'
-  /** The post is an album, and the user can answer a plea. */
+  /** The post is an album, and the user can answer a removal request. */
   | 'REMOVAL_REQUESTED'
   /**
    * These have no post.
@@ -4929,7 +4929,7 @@ export interface BeginFileRequest {
   /** Only its last part is kept. Others see it only if the file is sent as a document. */
   name?: string;
   /**
-   * The media type that the file should have. One that claims to be a picture, a sound or a film, and is
+   * The media type that the file should have. One that claims to be an image, a sound or a video, and is
    * none, is refused at its end.
    */
   mime?: string;
@@ -4976,7 +4976,7 @@ export interface DeleteFileRequest {
 export type DeleteFileResponse = Record<string, never>;
 
 /**
- * A FilePlace names a file, and where the caller has seen it: in a message, or as the picture of a person.
+ * A FilePlace names a file, and where the caller has seen it: in a message, or as the image of a person.
  * For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
  */
 export interface FilePlace {
@@ -5016,7 +5016,7 @@ export interface OpenOnceRequest {
 }
 
 export interface OpenOnceResponse {
-  /** How long this device can fetch the picture. */
+  /** How long this device can fetch the image. */
   seconds?: number;
 }
 
@@ -6768,7 +6768,7 @@ export interface ChangeProfileRequest {
   first_name?: string;
   last_name?: string;
   bio?: string;
-  /** The ref of a picture that the caller has uploaded, or any text that does not begin with "kith-". */
+  /** The ref of an image that the caller has uploaded, or any text that does not begin with "kith-". */
   avatar?: string;
   /**
    * In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the
@@ -7164,7 +7164,7 @@ export interface RoomPeopleRequest {
 }
 
 export interface RoomPeopleResponse {
-  /** Only admins see other standings than ADMIN and OWNER. */
+  /** Only admins see other statuss than ADMIN and OWNER. */
   people?: RoomStatus[];
   /** Empty: this is the last page. */
   cursor?: string;
@@ -7260,7 +7260,7 @@ export interface RoomAttributeSet {
   value?: string;
 }
 
-/** RoomStatusChanged tells somebody who is in a room their new standing. */
+/** RoomStatusChanged tells somebody who is in a room their new status. */
 export interface RoomStatusChanged {
   kind?: RoomStatusKind;
   /** As in RoomStatus. */
@@ -8097,7 +8097,7 @@ export interface CreateTribeRequest {
   rules?: string;
   /** Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case. */
   tags?: string[];
-  /** Ref of a picture that the caller has uploaded. */
+  /** Ref of an image that the caller has uploaded. */
   cover?: string;
   /** An H3 cell of resolution 6, in hexadecimal digits. */
   home?: string;
@@ -8405,7 +8405,7 @@ export interface ContentRemoved {
   notice?: RemovalNotice;
 }
 
-/** ReportEscalated is only for webhooks: a case waits for the operator, or has become grave. */
+/** ReportEscalated is only for webhooks: a case waits for the operator, or has become severe. */
 export interface ReportEscalated {
   report?: OperatorCase;
 }
