@@ -121,7 +121,7 @@ func (s *site) files() map[string]func() []byte {
 		llmsPath:                 s.llms,
 		home + "/kith-types.tgz": typesPackage,
 		home + "/kith.svg":       func() []byte { return []byte(web.Logo) },
-		home + "/docs.css":       func() []byte { return append([]byte(web.Look), read("look/docs.css")...) },
+		home + "/docs.css":       func() []byte { return append([]byte(web.Stylesheet), read("look/docs.css")...) },
 		home + "/docs.js":        func() []byte { return read("look/docs.js") },
 	}
 	pages := []page{{Name: "index", Title: "Build on Kith", text: s.indexPage}}

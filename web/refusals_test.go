@@ -15,38 +15,38 @@ import (
 const refusalsFile = "src/i18n/refusals.json"
 
 var (
-	// refusal finds what a person can be told although their screen has sent a valid request.
-	refusal = regexp.MustCompile(`Errorf\(entity\.(?:Denied|TooLarge|Expired|Conflict),\s*("(?:[^"\\]|\\.)*")`)
-	// forPrograms fits sentences that name a method, a field or a header, or that are about the size of a request.
-	forPrograms = regexp.MustCompile(`[A-Z][a-z]+\.[A-Z]|[a-z]_[a-z]|Kith-User|clients cannot|at a time|\brequest (can|would)|one request|bytes|attribute|entities|number (is|belongs)`)
-	// ownWords are passed on from elsewhere, or put into words by their screen.
-	ownWords = []string{"%s", "this needs %s"}
-	// withoutScreens are features that only operators and back ends use.
-	withoutScreens = []string{"backend", "webhooks"}
+	// refusalPattern finds what a person can be told although their screen has sent a valid request.
+	refusalPattern = regexp.MustCompile(`Errorf\(entity\.(?:Denied|TooLarge|Expired|Conflict),\s*("(?:[^"\\]|\\.)*")`)
+	// developerErrorPattern fits sentences that name a method, a field or a header, or that are about the size of a request.
+	developerErrorPattern = regexp.MustCompile(`[A-Z][a-z]+\.[A-Z]|[a-z]_[a-z]|Kith-User|clients cannot|at a time|\brequest (can|would)|one request|bytes|attribute|entities|number (is|belongs)`)
+	// passThroughFormats are passed on from elsewhere, or put into words by their screen.
+	passThroughFormats = []string{"%s", "this needs %s"}
+	// featuresWithoutUI are features that only operators and back ends use.
+	featuresWithoutUI = []string{"backend", "webhooks"}
 )
 
-func TestEachRefusalThatPeopleMeetIsTranslated(t *testing.T) {
-	known := translations(t)
-	for path, source := range sources(t, "../actors/conversation", "../actors/feature", "../actors/user") {
-		if slices.Contains(withoutScreens, filepath.Base(filepath.Dir(path))) {
+func TestRefusals_AreTranslated(t *testing.T) {
+	known := readTranslations(t)
+	for path, source := range readGoSources(t, "../actors/conversation", "../actors/feature", "../actors/user") {
+		if slices.Contains(featuresWithoutUI, filepath.Base(filepath.Dir(path))) {
 			continue
 		}
-		for _, found := range refusal.FindAllStringSubmatch(source, -1) {
+		for _, found := range refusalPattern.FindAllStringSubmatch(source, -1) {
 			sentence, _ := strconv.Unquote(found[1]) // The compiler has accepted it.
-			if _, ok := known[sentence]; !ok && !slices.Contains(ownWords, sentence) && !forPrograms.MatchString(sentence) {
+			if _, ok := known[sentence]; !ok && !slices.Contains(passThroughFormats, sentence) && !developerErrorPattern.MatchString(sentence) {
 				t.Errorf("web/%s lacks %q, of %s", refusalsFile, sentence, path[3:])
 			}
 		}
 	}
 }
 
-func TestEachTranslationHasItsRefusalAndOnlyItsValues(t *testing.T) {
+func TestRefusals_TranslationsMatchServer(t *testing.T) {
 	var all strings.Builder
-	for _, source := range sources(t, "../actors", "../gateway", "../internal/service", "../internal/llm", "../internal/media") {
+	for _, source := range readGoSources(t, "../actors", "../gateway", "../internal/service", "../internal/llm", "../internal/media") {
 		all.WriteString(source)
 	}
 	value := regexp.MustCompile(`\$\d`)
-	for sentence, words := range translations(t) {
+	for sentence, words := range readTranslations(t) {
 		if !strings.Contains(all.String(), strconv.Quote(sentence)) {
 			t.Errorf("the server does not say %q any more", sentence)
 		}
@@ -59,8 +59,8 @@ func TestEachTranslationHasItsRefusalAndOnlyItsValues(t *testing.T) {
 	}
 }
 
-// translations returns the words for each sentence, by language.
-func translations(t *testing.T) (known map[string]map[string]string) {
+// readTranslations returns the words for each sentence, by language.
+func readTranslations(t *testing.T) (known map[string]map[string]string) {
 	t.Helper()
 	text, err := os.ReadFile(refusalsFile)
 	if err == nil {
@@ -72,8 +72,8 @@ func translations(t *testing.T) (known map[string]map[string]string) {
 	return known
 }
 
-// sources returns the Go files of some folders by their paths, without tests and generated code.
-func sources(t *testing.T, folders ...string) map[string]string {
+// readGoSources returns the Go files of some folders by their paths, without tests and generated code.
+func readGoSources(t *testing.T, folders ...string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, folder := range folders {

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// bareClass finds a rule for a class wherever it stands.
-var bareClass = regexp.MustCompile(`(?m)(?:^|[{}])\s*\.([\w-]+)(?::\S+)? \{`)
+// classRulePattern finds a rule for a class wherever it stands.
+var classRulePattern = regexp.MustCompile(`(?m)(?:^|[{}])\s*\.([\w-]+)(?::\S+)? \{`)
 
 // A stylesheet is loaded with its screen, and stays. So a name that two have breaks one screen only after the other was open.
-func TestNoTwoScreensShareTheNameOfAClass(t *testing.T) {
+func TestStyles_ClassNamesAreUnique(t *testing.T) {
 	sheets, err := filepath.Glob("src/*/*.css")
 	if len(sheets) == 0 {
 		t.Fatalf("there are no stylesheets (%v)", err)
@@ -25,7 +25,7 @@ func TestNoTwoScreensShareTheNameOfAClass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, rule := range bareClass.FindAllStringSubmatch(string(text), -1) {
+		for _, rule := range classRulePattern.FindAllStringSubmatch(string(text), -1) {
 			if other := owners[rule[1]]; other != "" && other != sheet {
 				t.Errorf(".%s is in %s and in %s", rule[1], other, sheet)
 			}

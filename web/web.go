@@ -11,12 +11,12 @@ import (
 var dist embed.FS
 
 // Files returns the built files by their paths on the server; index.html is the page.
-func Files() fs.FS { return folder("dist") }
+func Files() fs.FS { return subFS("dist") }
 
 // Console returns those of the page for operators.
-func Console() fs.FS { return folder("console/dist") }
+func Console() fs.FS { return subFS("console/dist") }
 
-func folder(name string) fs.FS {
+func subFS(name string) fs.FS {
 	files, err := fs.Sub(dist, name)
 	if err != nil {
 		panic(err) // Not possible: the folder is embedded.

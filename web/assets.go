@@ -4,9 +4,9 @@ import _ "embed"
 
 // The sources that the documentation shares with the client.
 var (
-	// Look is the stylesheet.
+	// Stylesheet is the stylesheet.
 	//go:embed src/ui/kith.css
-	Look string
+	Stylesheet string
 
 	// Logo is an SVG image.
 	//go:embed public/art/kith.svg
