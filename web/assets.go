@@ -4,7 +4,7 @@ import _ "embed"
 
 // The sources that the documentation shares with the client.
 var (
-	// Stylesheet is the stylesheet.
+	// Stylesheet is the client's base CSS.
 	//go:embed src/ui/kith.css
 	Stylesheet string
 

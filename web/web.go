@@ -1,5 +1,5 @@
-// Package web has the web client in the form in which browsers get it. `make web` builds
-// it; what is built is committed, so that the server needs only Go.
+// Package web embeds the built web client and operator console. The output of `make web` is
+// committed, so that building the server needs only Go.
 package web
 
 import (
@@ -13,7 +13,7 @@ var dist embed.FS
 // Files returns the built files by their paths on the server; index.html is the page.
 func Files() fs.FS { return subFS("dist") }
 
-// Console returns those of the page for operators.
+// Console returns the built files of the operator console.
 func Console() fs.FS { return subFS("console/dist") }
 
 func subFS(name string) fs.FS {

@@ -1,5 +1,4 @@
-// A test is a test with people in browsers. run.mjs runs all of them, with one browser and
-// one server.
+// Registers browser tests. run.mjs runs them with a shared browser and server.
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -120,7 +120,7 @@ export class Fixture {
     return person;
   }
 
-  /** unnamedUser is a reader without a name. */
+  /** unnamedUser is an apiUser without a name. */
   unnamedUser(i) {
     return new Person('', `passer-${this.number}-${i}`);
   }

@@ -1,4 +1,4 @@
-// Takes an image of every screen: on a desktop, a tablet and a phone, in both themes and two
+// Takes a screenshot of every screen: on a desktop, a tablet and a phone, in both themes and two
 // languages. People look at them after they have changed the style sheet. `make images` runs it.
 
 import { mkdir, rm } from 'node:fs/promises';
@@ -10,13 +10,13 @@ import { sampleVideo, sampleImage, sampleAudio, upload } from './samples.mjs';
 import { Server } from './server.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
 
-const folder = process.env.SCREENSHOTS ?? join(tmpdir(), 'kith-pictures');
+const folder = process.env.SCREENSHOTS ?? join(tmpdir(), 'kith-screenshots');
 const only = new RegExp(process.env.ONLY ?? '');
 const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 const views = {
   desktop: { viewport: { width: 1440, height: 900 }, colorScheme: 'light' },
-  'desk-dark': { viewport: { width: 1440, height: 900 }, colorScheme: 'dark', locale: 'ru' },
+  'desktop-dark': { viewport: { width: 1440, height: 900 }, colorScheme: 'dark', locale: 'ru' },
   tablet: { viewport: { width: 820, height: 900 }, colorScheme: 'light', locale: 'ru' },
   'tablet-dark': { viewport: { width: 820, height: 900 }, colorScheme: 'dark' },
   phone: { ...phone, colorScheme: 'light', locale: 'ru' },
@@ -1057,7 +1057,7 @@ try {
     await show(view, newcomer, { empty: ['#/'] });
     await show(view, undefined, { 'sign-in': [''] });
   }
-  console.log(`The pictures are in ${folder}.`);
+  console.log(`The screenshots are in ${folder}.`);
 } finally {
   await shared.stop();
 }

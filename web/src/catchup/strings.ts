@@ -1,4 +1,4 @@
-// The words of catching up. They are loaded with its screens, in the language of the page.
+// The strings of catching up. They are loaded with its screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import './catchup.css';

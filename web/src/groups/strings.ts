@@ -1,4 +1,4 @@
-// The words of roles, requests, links and the admin log. They are loaded with their screens, in the language of the page.
+// The strings of roles, requests, links and the admin log. They are loaded with their screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import './moderation.css';

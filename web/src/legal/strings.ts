@@ -1,4 +1,4 @@
-// The words of the screens about a person's rights: their data, consents, the terms and guardians. They are
+// The strings of the screens about a person's rights: their data, consents, the terms and guardians. They are
 // loaded with these screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';

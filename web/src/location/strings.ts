@@ -1,4 +1,4 @@
-// The words of locations. They are loaded with their screens, in the language of the page.
+// The strings of locations. They are loaded with their screens, in the language of the page.
 
 import { strings as nearby } from '../nearby/strings.ts';
 import { serverNow } from '../store/time.ts';

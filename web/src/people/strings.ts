@@ -1,4 +1,4 @@
-// The words of the screens about people. They are loaded with these screens, in the language
+// The strings of the screens about people. They are loaded with these screens, in the language
 // of the page.
 
 import { loadStrings } from '../i18n/load.ts';

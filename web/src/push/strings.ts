@@ -1,4 +1,4 @@
-// The words of notifications. They are loaded with their screens, in the language of the page.
+// The strings of notifications. They are loaded with their screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import './push.css';

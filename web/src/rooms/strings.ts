@@ -1,4 +1,4 @@
-// The words of rooms. They are loaded with their screens, in the language of the page.
+// The strings of rooms. They are loaded with their screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

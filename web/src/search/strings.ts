@@ -1,4 +1,4 @@
-// The words of search. They are loaded with its screens, in the language of the page.
+// The strings of search. They are loaded with its screens, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import './search.css';

@@ -1,4 +1,4 @@
-// The words for choosing a town. They are loaded with it, in the language of the page.
+// The strings for choosing a town. They are loaded with it, in the language of the page.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

@@ -1,4 +1,4 @@
-// The words of translations. They are loaded with their screens, in the language of the page.
+// The strings of translations. They are loaded with their screens, in the language of the page.
 
 import { language } from '../i18n/index.ts';
 import { loadStrings } from '../i18n/load.ts';
