@@ -54,7 +54,7 @@ func simulate(t *testing.T, o rafttest.Options, steps int, active mutant.ID) (di
 // Found implements rafttest.App.
 func (s *simulation) Found(db *storage.DB, m rafttest.Members) error {
 	s.incarnation = db.Incarnation()
-	return errors.Join(s.cluster.Found(db), db.Commit([]entity.Write{entity.ClusterRow(membershipRow, s.membership(m).text()), appliedWrite(raft.First)}))
+	return errors.Join(s.cluster.Bootstrap(db), db.Commit([]entity.Write{entity.ClusterRow(membershipRow, s.membership(m).text()), appliedWrite(raft.First)}))
 }
 
 // Read implements rafttest.App.

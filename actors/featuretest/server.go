@@ -121,7 +121,7 @@ func (s *Server) SetLimits(keys map[string]any) {
 	for key, value := range keys {
 		policy.KeyOf(key).Set(&p, value)
 	}
-	s.Policy(p)
+	s.SetPolicy(p)
 }
 
 // Block makes c block other.

@@ -21,27 +21,27 @@ import (
 type checker struct {
 	w *world
 
-	current  *Model // what all Steps have written
-	durable  *Model // what is durable
-	queued   stage  // since the last Take
-	inFlight stage  // being synced
+	current  *Model      // what all Steps have written
+	durable  *Model      // what is durable
+	queued   commitState // since the last Take
+	inFlight commitState // being synced
 
-	steps map[entity.Ref]int // Steps that wrote, by entity
-	kept  map[entity.Ref]int // of those, the durable ones
-	known map[any]claim      // the claim of a call or an event, by pointer
-	sent  map[sender][]*entity.Call
-	told  []claim // claims that somebody has received
+	steps        map[entity.Ref]int // Steps that wrote, by entity
+	durableSteps map[entity.Ref]int // of those, the durable ones
+	claims       map[any]claim      // the claim of a call or an event, by pointer
+	sent         map[sender][]*entity.Call
+	released     []claim // claims that somebody has received
 
-	heads  map[entity.Ref]uint64 // seq of the last event published
-	oracle *oracle
-	depot  depot
-	blind  bool   // the oracle does not follow what happens any more
-	group  int    // commits so far
-	code   string // for the next guardian; empty: there is none
+	heads        map[entity.Ref]uint64 // seq of the last event published
+	oracle       *oracle
+	files        fileModel
+	oracleOff    bool   // the oracle does not follow what happens any more
+	commits      int    // commits so far
+	guardianCode string // for the next guardian; empty: there is none
 }
 
-// A stage is everything that becomes durable with the same fsync.
-type stage struct {
+// A commitState is everything that becomes durable with the same fsync.
+type commitState struct {
 	writes  []entity.Write
 	effects []func()
 	steps   map[entity.Ref]int
@@ -63,17 +63,17 @@ type claim struct {
 func newChecker(w *world) *checker {
 	return &checker{
 		w: w, current: NewModel(), durable: NewModel(),
-		steps: map[entity.Ref]int{}, kept: map[entity.Ref]int{}, known: map[any]claim{}, sent: map[sender][]*entity.Call{},
+		steps: map[entity.Ref]int{}, durableSteps: map[entity.Ref]int{}, claims: map[any]claim{}, sent: map[sender][]*entity.Call{},
 		heads: map[entity.Ref]uint64{}, oracle: newOracle(w),
-		depot: depot{objects: map[string]bool{}, overtaken: map[entity.Ref]bool{}},
+		files: fileModel{objects: map[string]bool{}, overtaken: map[entity.Ref]bool{}},
 	}
 }
 
 // observe checks each outcome when it is produced, by repeating the Step with rows from the
 // store only.
-func (c *checker) observe(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) {
+func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) {
 	if b != nil && !j.Refused() {
-		c.compare(b, j, turn, out)
+		c.compare(b, j, env, out)
 	}
 	if out.Asks != nil {
 		return // The Step has had no effect yet.
@@ -84,14 +84,14 @@ func (c *checker) observe(b *host.Activation, j *host.Job, turn entity.Env, out 
 		}
 	}
 	if b != nil {
-		c.queued.effects = append(c.queued.effects, c.depot.noted(c.current, b.Ref(), j, out))
+		c.queued.effects = append(c.queued.effects, c.files.observeStep(c.current, b.Ref(), j, out))
 	}
 	c.current.Commit(out.Writes)
 	c.queued.writes = append(c.queued.writes, out.Writes...)
 	if b == nil {
 		if len(out.Writes) > 0 {
 			shard := binary.BigEndian.Uint16(out.Writes[0].Key)
-			c.queued.effects = append(c.queued.effects, func() { c.w.givenUp(c.durable, shard) })
+			c.queued.effects = append(c.queued.effects, func() { c.w.recordDeadLetters(c.durable, shard) })
 		}
 		return
 	}
@@ -100,62 +100,62 @@ func (c *checker) observe(b *host.Activation, j *host.Job, turn entity.Env, out 
 		c.steps[ref]++
 	}
 	cl := claim{ref, c.steps[ref], jobName(j)}
-	if !c.blind {
-		c.queued.effects = append(c.queued.effects, c.oracle.ruled(ref, j, turn.Now, out))
+	if !c.oracleOff {
+		c.queued.effects = append(c.queued.effects, c.oracle.observeRights(ref, j, env.Now, out))
 	}
 	if c.w.cluster != nil {
 		c.w.cluster.observe(j.Call(), out)
 	} else if j.Call() != nil {
-		c.inOrder(j.Call())
+		c.checkOrder(j.Call())
 	}
 	if call := j.Call(); call != nil {
-		c.known[call] = cl
+		c.claims[call] = cl
 		if !out.Repeat {
 			c.w.count(call, out.Err)
 		}
-		if out.Err == nil && !out.Repeat && !c.blind {
-			c.queued.effects = append(c.queued.effects, c.oracle.call(call, out.Reply))
+		if out.Err == nil && !out.Repeat && !c.oracleOff {
+			c.queued.effects = append(c.queued.effects, c.oracle.observeCall(call, out.Reply))
 		}
 	}
-	c.queued.effects = append(c.queued.effects, func() { c.w.happened(out.Events) })
-	if c.blind {
+	c.queued.effects = append(c.queued.effects, func() { c.w.recordEvents(out.Events) })
+	if c.oracleOff {
 		for _, e := range out.Events {
-			c.known[e] = cl
+			c.claims[e] = cl
 			c.queued.effects = append(c.queued.effects, func() { c.oracle.logs[e.Ref] = e.Seq })
 		}
 		return
 	}
-	c.queued.effects = append(c.queued.effects, c.oracle.posted(ref, j, out), c.oracle.lostName(ref, j, out))
-	c.queued.effects = append(c.queued.effects, c.oracle.timed(b, j, turn, out), c.oracle.forwarded(j, out), c.oracle.sided(ref, j, turn, out), c.oracle.viewing(ref, j, turn, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.observePosts(ref, j, out), c.oracle.observeNameConflict(ref, j, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.observeTimers(b, j, env, out), c.oracle.observeForwards(j, out), c.oracle.observeSides(ref, j, env, out), c.oracle.observeViews(ref, j, env, out))
 	for _, e := range out.Events {
-		c.known[e] = cl
+		c.claims[e] = cl
 		if becameLarge(e) { // Those who have made it so get the event.
-			c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes, true))
+			c.queued.effects = append(c.queued.effects, c.oracle.observeMemberRows(ref, out.Writes, true))
 		}
-		c.queued.effects = append(c.queued.effects, c.oracle.event(e), c.oracle.heeded(e, turn))
+		c.queued.effects = append(c.queued.effects, c.oracle.observeEvent(e), c.oracle.observeMentions(e, env))
 	}
-	c.queued.effects = append(c.queued.effects, c.oracle.rows(ref, out.Writes, false), c.oracle.markers(ref, out.Writes), c.oracle.signalled(ref, j, out), c.oracle.paged(ref, j, out))
-	c.queued.effects = append(c.queued.effects, c.oracle.gathered(ref, j, turn.Now, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.observeMemberRows(ref, out.Writes, false), c.oracle.observeReadMarkers(ref, out.Writes), c.oracle.observeSignals(ref, j, out), c.oracle.observePage(ref, j, out))
+	c.queued.effects = append(c.queued.effects, c.oracle.observeMeetups(ref, j, env.Now, out))
 }
 
 // compare repeats the Step on the model, with an empty cache.
-func (c *checker) compare(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) {
+func (c *checker) compare(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) {
 	cold := entity.NewMemory(b.Ref(), func() (entity.Reader, func()) { return c.current, func() {} })
 	cold.Mutant = mutant.Activate(mutant.InModel(c.w.mutant))
 	var want entity.Outcome
 	switch {
 	case j.Call() != nil:
-		want = cold.Step(c.w.reg, j.Call(), turn)
+		want = cold.Step(c.w.reg, j.Call(), env)
 	case j.Due() != nil && j.DeadLetterReason() != "":
-		want = cold.DeadLetterTimer(c.w.reg, j.Due(), j.DeadLetterReason(), turn)
+		want = cold.DeadLetterTimer(c.w.reg, j.Due(), j.DeadLetterReason(), env)
 	case j.Due() != nil:
-		want = cold.Fire(c.w.reg, j.Due(), turn)
+		want = cold.Fire(c.w.reg, j.Due(), env)
 	case j.IsSweep():
-		want = cold.Sweep(c.w.reg, turn)
+		want = cold.Sweep(c.w.reg, env)
 	case j.IsTell():
-		want = cold.Receive(c.w.reg, j.Tell(), turn)
+		want = cold.Receive(c.w.reg, j.Tell(), env)
 	default:
-		want = cold.DeleteInboxRow(c.w.reg, j.Tell(), turn)
+		want = cold.DeleteInboxRow(c.w.reg, j.Tell(), env)
 	}
 	c.w.trace("  %s %s: %s", b.Ref(), jobName(j), Format(*out))
 	if err := b.CheckFrozen(); err != nil {
@@ -185,7 +185,7 @@ func diffWrites(got, want []entity.Write) string {
 	for i := range got {
 		g, w := got[i], want[i]
 		if g.HasRevision || w.HasRevision {
-			g.Val, w.Val = unstamped(g.Val), unstamped(w.Val)
+			g.Val, w.Val = withoutRevision(g.Val), withoutRevision(w.Val)
 		}
 		if !bytes.Equal(g.Key, w.Key) || !bytes.Equal(g.Val, w.Val) || !bytes.Equal(g.End, w.End) {
 			return fmt.Sprintf("%x = %x and %x = %x", g.Key, g.Val, w.Key, w.Val)
@@ -194,27 +194,27 @@ func diffWrites(got, want []entity.Write) string {
 	return ""
 }
 
-func unstamped(val []byte) []byte {
+func withoutRevision(val []byte) []byte {
 	val = bytes.Clone(val)
 	entity.PutRevision(val, 0)
 	return val
 }
 
-// taken moves everything that was queued to the group that is being synced.
-func (c *checker) taken() {
-	c.inFlight, c.queued = c.queued, stage{}
+// onTake moves everything that was queued to the group that is being synced.
+func (c *checker) onTake() {
+	c.inFlight, c.queued = c.queued, commitState{}
 	c.inFlight.steps = maps.Clone(c.steps)
 }
 
-// synced records that the group is durable.
-func (c *checker) synced() {
+// onSync records that the group is durable.
+func (c *checker) onSync() {
 	c.durable.Commit(c.inFlight.writes)
-	c.kept = c.inFlight.steps
+	c.durableSteps = c.inFlight.steps
 	for _, effect := range c.inFlight.effects {
 		effect()
 	}
-	c.inFlight = stage{}
-	c.group++
+	c.inFlight = commitState{}
+	c.commits++
 }
 
 // submit passes a call to the node and records the result.
@@ -224,31 +224,31 @@ func (c *checker) submit(call *entity.Call) {
 		return
 	}
 	if call.Method.ReadOnly() {
-		c.w.core.Submit(call, func(res entity.Result) { c.answered(call, res) })
+		c.w.core.Submit(call, func(res entity.Result) { c.checkQuery(call, res) })
 		return
 	}
 	from := sender{call.Caller, call.To}
 	c.sent[from] = append(c.sent[from], call)
 	c.w.core.Submit(call, func(res entity.Result) {
-		c.replied(res)
-		if cl, ok := c.known[call]; ok {
-			c.told = append(c.told, cl)
+		c.onReply(res)
+		if cl, ok := c.claims[call]; ok {
+			c.released = append(c.released, cl)
 		} else { // The call was refused before it reached the entity.
 			c.sent[from] = slices.DeleteFunc(c.sent[from], func(other *entity.Call) bool { return other == call })
 		}
 	})
 }
 
-// replied keeps what later calls need of the result of a command.
-func (c *checker) replied(res entity.Result) {
+// onReply keeps what later calls need of the result of a command.
+func (c *checker) onReply(res entity.Result) {
 	if reply, ok := res.Reply.(*pb.InviteGuardianResponse); ok {
-		c.code = reply.Code
+		c.guardianCode = reply.Code
 	}
 }
 
-// inOrder checks that an entity processes the calls of a device in the order in which they
+// checkOrder checks that an entity processes the calls of a device in the order in which they
 // were sent.
-func (c *checker) inOrder(call *entity.Call) {
+func (c *checker) checkOrder(call *entity.Call) {
 	from := sender{call.Caller, call.To}
 	if next := c.sent[from]; len(next) > 0 && next[0] == call {
 		c.sent[from] = next[1:]
@@ -257,15 +257,15 @@ func (c *checker) inOrder(call *entity.Call) {
 	}
 }
 
-// answers checks that the replies that a Step received from other entities contain only
+// checkAskReplies checks that the replies that a Step received from other entities contain only
 // durable data.
-func (c *checker) answers(questions []*entity.PendingAsk) {
+func (c *checker) checkAskReplies(questions []*entity.PendingAsk) {
 	for _, q := range questions {
-		want := c.w.reg.Query(c.withStamp(), &entity.Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}, c.asker(q.To))
+		want := c.w.reg.Query(c.withRevision(), &entity.Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}, c.queryEnv(q.To))
 		out := q.Outcome()
-		if lent, ok := out.Reply.(*pb.ReadForForwardResponse); ok && !c.blind {
+		if lent, ok := out.Reply.(*pb.ReadForForwardResponse); ok && !c.oracleOff {
 			for i, m := range lent.Messages {
-				c.oracle.lent(q.To, q.Caller.User, q.Req.(*pb.ReadForForwardRequest).Seqs[i], m.Content)
+				c.oracle.checkForwardedContent(q.To, q.Caller.User, q.Req.(*pb.ReadForForwardRequest).Seqs[i], m.Content)
 			}
 		}
 		if got := Format(out); got != Format(want) {
@@ -274,57 +274,57 @@ func (c *checker) answers(questions []*entity.PendingAsk) {
 	}
 }
 
-// asker returns the turn of a query.
-func (c *checker) asker(to entity.Ref) entity.Env {
-	return entity.Env{Now: c.w.core.Now(), SystemTime: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Rooms: roomers}
+// queryEnv returns the turn of a query.
+func (c *checker) queryEnv(to entity.Ref) entity.Env {
+	return entity.Env{Now: c.w.core.Now(), SystemTime: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Rooms: defaultOccupants}
 }
 
-// answered compares the reply to a query with the durable model.
-func (c *checker) answered(call *entity.Call, res entity.Result) {
-	want := c.w.reg.Query(c.withStamp(), call, c.asker(call.To))
+// checkQuery compares the reply to a query with the durable model.
+func (c *checker) checkQuery(call *entity.Call, res entity.Result) {
+	want := c.w.reg.Query(c.withRevision(), call, c.queryEnv(call.To))
 	got := Format(entity.Outcome{Reply: res.Reply, Err: res.Err})
 	if got != Format(want) {
 		c.w.fail("%s on %s: want, from the durable rows,\n%s\ngot\n%s", call.Method.Name, call.To, Format(want), got)
 	}
 	c.w.count(call, res.Err)
-	if !c.blind {
-		c.oracle.answer(call, res)
+	if !c.oracleOff {
+		c.oracle.checkQueryReply(call, res)
 	}
 }
 
-// withStamp returns the durable model with the node's row that numbers the commits. No Step
+// withRevision returns the durable model with the node's row that numbers the commits. No Step
 // writes that row.
-func (c *checker) withStamp() entity.Reader {
-	return stampedRows{c.durable, entity.RevisionRow(c.lastCommit())}
+func (c *checker) withRevision() entity.Reader {
+	return rowsWithRevision{c.durable, entity.RevisionRow(c.lastCommit())}
 }
 
-// stamp returns the number of the last commit.
-func (c *checker) stamp() uint64 {
-	stamp, _ := c.lastCommit()
-	return stamp
+// revision returns the number of the last commit.
+func (c *checker) revision() uint64 {
+	revision, _ := c.lastCommit()
+	return revision
 }
 
-func (c *checker) lastCommit() (stamp uint64, at entity.CommitMeta) {
+func (c *checker) lastCommit() (revision uint64, at entity.CommitMeta) {
 	view := c.w.db.Snapshot()
 	defer func() {
 		if err := view.Close(); err != nil {
 			c.w.fail("close a view: %w", err)
 		}
 	}()
-	stamp, at, err := entity.ReadRevision(view)
+	revision, at, err := entity.ReadRevision(view)
 	if err != nil {
 		c.w.fail("read the last commit: %w", err)
 	}
-	return stamp, at
+	return revision, at
 }
 
-type stampedRows struct {
+type rowsWithRevision struct {
 	entity.Reader
 	last entity.Write
 }
 
 // Get implements entity.Reader.
-func (r stampedRows) Get(key []byte) ([]byte, bool, error) {
+func (r rowsWithRevision) Get(key []byte) ([]byte, bool, error) {
 	if bytes.Equal(key, r.last.Key) {
 		return r.last.Val, true, nil
 	}
@@ -336,18 +336,18 @@ func (c *checker) Published(e *entity.Event) {
 	if e.Seq == 0 {
 		return // It is a signal, which may be lost.
 	}
-	if anew := c.blind && e.Seq == 1; e.Seq != c.heads[e.Ref]+1 && !anew { // Somebody has the id of an erased person now.
+	if anew := c.oracleOff && e.Seq == 1; e.Seq != c.heads[e.Ref]+1 && !anew { // Somebody has the id of an erased person now.
 		c.w.fail("%s: event %d was published after %d", e.Ref, e.Seq, c.heads[e.Ref])
 	}
 	c.heads[e.Ref] = e.Seq
-	c.told = append(c.told, c.known[e])
+	c.released = append(c.released, c.claims[e])
 }
 
 // Released is called at the end of a group.
 func (c *checker) Released() {}
 
-// crashed compares the content of the disk with the models.
-func (c *checker) crashed() error {
+// checkAfterCrash compares the content of the disk with the models.
+func (c *checker) checkAfterCrash() error {
 	view := c.w.db.Snapshot()
 	defer func() {
 		if err := view.Close(); err != nil {
@@ -360,7 +360,7 @@ func (c *checker) crashed() error {
 		return err
 	}
 	if diff != "" && c.inFlight.steps != nil {
-		c.synced() // Then the whole group must be on the disk.
+		c.onSync() // Then the whole group must be on the disk.
 		if diff, err = c.durable.Diff(rows); err != nil {
 			return err
 		}
@@ -368,18 +368,18 @@ func (c *checker) crashed() error {
 	if diff != "" {
 		return fmt.Errorf("after a crash: %s", diff)
 	}
-	for _, cl := range c.told {
-		if cl.step > c.kept[cl.ref] {
+	for _, cl := range c.released {
+		if cl.step > c.durableSteps[cl.ref] {
 			return fmt.Errorf("%s on %s was lost after its reply or event had been sent", cl.what, cl.ref)
 		}
 	}
-	c.queued, c.inFlight = stage{}, stage{}
-	if !c.blind {
-		c.oracle.cutOff()
+	c.queued, c.inFlight = commitState{}, commitState{}
+	if !c.oracleOff {
+		c.oracle.dropPendingSyncs()
 	}
 	c.current = c.durable.Clone()
-	c.steps = maps.Clone(c.kept)
-	c.known, c.told, c.sent = map[any]claim{}, nil, map[sender][]*entity.Call{}
+	c.steps = maps.Clone(c.durableSteps)
+	c.claims, c.released, c.sent = map[any]claim{}, nil, map[sender][]*entity.Call{}
 	c.heads = c.oracle.heads()
 	c.oracle.disconnect()
 	return nil

@@ -44,17 +44,17 @@ func (c *clocks) Status() host.ClockStatus {
 	return host.ClockStatus{Boot: c.boot, Uptime: c.up, Synced: c.synced}
 }
 
-func (c *clocks) pass(d time.Duration) {
+func (c *clocks) advance(d time.Duration) {
 	c.now, c.real, c.elapsed, c.up = c.now.Add(d), c.real.Add(d), c.elapsed+d, c.up+d
 }
 
-// near is the largest difference that a node corrects by itself.
-const near = time.Hour
+// maxAutoCorrection is the largest difference that a node corrects by itself.
+const maxAutoCorrection = time.Hour
 
 // set changes the clock, usually to a wrong time.
 func (c *clocks) set(rng *rand.Rand) {
 	c.synced = false
-	c.ahead, c.behind = c.ahead+near, c.behind+near // The node follows a small difference.
+	c.ahead, c.behind = c.ahead+maxAutoCorrection, c.behind+maxAutoCorrection // The node follows a small difference.
 	const day = 24 * time.Hour
 	switch days := []int{-3000, -365, -30, 30, 365, 5 * 365}; rng.IntN(3) {
 	case 0:
@@ -77,29 +77,29 @@ func (c *clocks) reboot(rng *rand.Rand) {
 	if rng.IntN(8) == 0 {
 		off = time.Duration(rng.IntN(40*24)) * time.Hour
 	}
-	c.pass(off)
+	c.advance(off)
 	c.boot, c.up, c.synced = c.boot+1, 0, false
 	if rng.IntN(4) == 0 {
 		c.set(rng)
 	}
 }
 
-// woke reads the time of the last commit. Time that has passed since then may be missing from
+// onRestart reads the time of the last commit. Time that has passed since then may be missing from
 // the node's time.
-func (w *world) woke() error {
+func (w *world) onRestart() error {
 	view := w.db.Snapshot()
 	_, last, err := entity.ReadRevision(view)
 	switch off := w.now.Sub(w.real); {
 	case last.At.IsZero(): // There is no earlier time, so the node uses the machine's clock.
 		w.ahead, w.behind = max(w.ahead, off), max(w.behind, -off)
 	case last.Boot != w.boot:
-		w.behind = max(w.behind, w.real.Sub(last.At)+near)
+		w.behind = max(w.behind, w.real.Sub(last.At)+maxAutoCorrection)
 	}
 	return errors.Join(err, view.Close())
 }
 
-// wrong describes the error in the time of a Step, or returns "".
-func (c *clocks) wrong(now time.Time) string {
+// checkTime describes the error in the time of a Step, or returns "".
+func (c *clocks) checkTime(now time.Time) string {
 	if off := now.Sub(c.real); off > c.ahead || -off > c.behind {
 		return fmt.Sprintf("the node's time is %v ahead of the real time; at most %v ahead or %v behind is allowed", off, c.ahead, c.behind)
 	}
@@ -116,33 +116,33 @@ func (c *clocks) slack() int64 {
 	return 0
 }
 
-// touchClock changes the clock while the node runs.
-func (w *world) touchClock() {
+// changeClock changes the clock while the node runs.
+func (w *world) changeClock() {
 	switch w.rng.IntN(4) {
 	case 0:
 		w.now, w.synced = w.real, true
 	case 1:
-		w.accept()
+		w.acceptClock()
 	default:
 		w.set(w.rng)
 	}
 	w.sweep()
 }
 
-// accept simulates an operator who confirms that the clock is right.
-func (w *world) accept() {
+// acceptClock simulates an operator who confirms that the clock is right.
+func (w *world) acceptClock() {
 	w.settle() // Like follow, while the earlier limits still apply.
 	off := w.now.Sub(w.real)
 	w.ahead, w.behind = max(0, off), max(0, -off)
-	w.follow(func() { w.core.AcceptClock() })
+	w.detectSetBack(func() { w.core.AcceptClock() })
 	w.settle() // The confirmation is durable.
 }
 
-func (w *world) sweep() { w.follow(w.core.Tick) }
+func (w *world) sweep() { w.detectSetBack(w.core.Tick) }
 
-// follow detects that the node's time was set back. Messages with a later time then count as
+// detectSetBack detects that the node's time was set back. Messages with a later time then count as
 // sent at the new time.
-func (w *world) follow(look func()) {
+func (w *world) detectSetBack(look func()) {
 	if w.core.ClockOffset() < 0 {
 		w.settle() // Request ids that are being deleted may still exist for a moment.
 	}
@@ -157,6 +157,6 @@ func (w *world) follow(look func()) {
 	w.core.Tick()
 	w.settle()
 	for _, t := range w.check.oracle.conversations {
-		t.later.setBack(w.earlier, w.core.Now().UnixMilli())
+		t.timers.setBack(w.earlier, w.core.Now().UnixMilli())
 	}
 }

@@ -42,9 +42,9 @@ type Cluster struct {
 	term     *Term   // nil: nobody leads
 	last     *Term   // the latest one that has begun
 
-	queued, flying *batch // of the Steps since the last Take, and of the group that is being committed; nil: there is none
-	events         map[spot]made
-	heard          uint64 // the last commit of a node that has told a client something
+	queued, inFlight *batch // of the Steps since the last Take, and of the group that is being committed; nil: there is none
+	events           map[logPosition]emittedEvent
+	releasedRevision uint64 // the last commit of a node that has told a client something
 	clients
 }
 
@@ -54,14 +54,14 @@ type batch struct {
 	committed bool // some node has applied it
 }
 
-// A spot is a place in the log of an entity.
-type spot struct {
+// A logPosition is a place in the log of an entity.
+type logPosition struct {
 	ref entity.Ref
 	seq uint64
 }
 
-// made is the last event that a Step has made for a spot.
-type made struct {
+// emittedEvent is the last event that a Step has made for a spot.
+type emittedEvent struct {
 	*entity.Event
 	*batch
 }
@@ -72,12 +72,12 @@ func NewCluster(run Run, m Machines, features ...entity.Feature) (*Cluster, erro
 	if err != nil {
 		return nil, err
 	}
-	d.w.cluster = &Cluster{Counts: map[string]int{}, driver: d, machines: m, events: map[spot]made{}, clients: newClients()}
+	d.w.cluster = &Cluster{Counts: map[string]int{}, driver: d, machines: m, events: map[logPosition]emittedEvent{}, clients: newClients()}
 	return d.w.cluster, nil
 }
 
-// Found prepares the store with which all nodes begin.
-func (c *Cluster) Found(db *storage.DB) error {
+// Bootstrap prepares the store with which all nodes begin.
+func (c *Cluster) Bootstrap(db *storage.DB) error {
 	_, err := host.NewReplica(c.w.config(db))
 	return err
 }
@@ -90,7 +90,7 @@ func (c *Cluster) Run(steps int) error {
 		c.step()
 	}
 	c.machines.StopFaults()
-	for _, check := range []func(){c.compareNodes, c.end, c.compareNodes} {
+	for _, check := range []func(){c.compareNodes, c.finish, c.compareNodes} {
 		if c.Err() == nil {
 			check()
 		}
@@ -109,40 +109,40 @@ func (c *Cluster) step() {
 	w := c.w
 	switch p := w.rng.IntN(1000); {
 	case c.term == nil && p < 600:
-		c.lapse(50 * time.Millisecond)
+		c.tick(50 * time.Millisecond)
 	case c.term == nil:
 		c.call()
 	case p < 4:
-		c.peek()
+		c.probePost()
 	case p < 24:
-		c.look()
+		c.readLog()
 	case p < 34:
 		c.connect()
 	case p < 64:
-		c.sync(w.check.oracle.device(c.owner()))
+		c.sync(w.check.oracle.device(c.randomDeviceOwner()))
 	case p < 84:
-		w.pass(time.Duration(w.rng.IntN(90)) * time.Second)
+		w.advance(time.Duration(w.rng.IntN(90)) * time.Second)
 		w.sweep()
 	case p < 87:
-		w.pass(time.Duration(w.rng.IntN(60)) * time.Hour)
+		w.advance(time.Duration(w.rng.IntN(60)) * time.Hour)
 	case p < 89:
-		c.rest()
+		c.settleAndCheck()
 	case p < 91:
-		c.export(c.caller(false))
+		c.checkExport(c.caller(false))
 	case p < 110:
-		c.lapse(100 * time.Millisecond)
+		c.tick(100 * time.Millisecond)
 	case p < 280:
-		c.lapse(3 * time.Millisecond)
+		c.tick(3 * time.Millisecond)
 	case p < 380 && c.query():
 	case p < 740 && len(w.queues) > 0:
-		w.turn()
+		w.runNextJob()
 	default:
 		c.call()
 	}
 }
 
-// lapse lets the machines work for at most some time.
-func (c *Cluster) lapse(most time.Duration) {
+// tick lets the machines work for at most some time.
+func (c *Cluster) tick(most time.Duration) {
 	c.machines.Advance(time.Duration(c.w.rng.Int64N(int64(most))))
 	c.reconnect()
 }
@@ -153,7 +153,7 @@ func (c *Cluster) query() bool {
 	for i := range len(c.nodes) + 1 {
 		queries := &c.w.queries // Those of the leader's followers and questions.
 		if at := (first + i) % (len(c.nodes) + 1); at < len(c.nodes) {
-			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].level() {
+			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].caughtUp() {
 				continue
 			}
 		}
@@ -168,10 +168,10 @@ func (c *Cluster) query() bool {
 }
 
 const (
-	// lapsesPerSecond is about how often settle lets the machines work in a second of theirs.
-	lapsesPerSecond = 500
-	// maxLapses is how often in a row it does so in vain.
-	maxLapses = 60 * lapsesPerSecond
+	// ticksPerSecond is about how often settle lets the machines work in a second of theirs.
+	ticksPerSecond = 500
+	// maxIdleTicks is how often in a row it does so in vain.
+	maxIdleTicks = 60 * ticksPerSecond
 )
 
 // settle runs until a node leads and there is nothing left to do.
@@ -180,20 +180,20 @@ func (c *Cluster) settle() {
 	for lapses := 0; c.Err() == nil; {
 		switch waits := c.waitsFor(); {
 		case c.term != nil && len(w.queues) > 0:
-			w.turn()
+			w.runNextJob()
 			lapses = 0
 		case c.term != nil && c.query():
-		case waits != "" && lapses == maxLapses:
+		case waits != "" && lapses == maxIdleTicks:
 			w.fail("nothing happens any more, and %s", waits)
 		case waits != "":
-			c.lapse(4 * time.Millisecond)
-			if lapses++; lapses%lapsesPerSecond == 0 && c.term != nil {
-				w.pass(time.Second) // A call may wait for an answer from outside that never comes.
+			c.tick(4 * time.Millisecond)
+			if lapses++; lapses%ticksPerSecond == 0 && c.term != nil {
+				w.advance(time.Second) // A call may wait for an answer from outside that never comes.
 			}
 		case len(w.timers) == 0:
 			return
 		default:
-			w.pass(time.Second)
+			w.advance(time.Second)
 		}
 	}
 }
@@ -220,7 +220,7 @@ func (c *Cluster) compareNodes() {
 	c.machines.Advance(10 * time.Millisecond)
 	for _, n := range c.nodes {
 		for ref, last := range c.w.check.oracle.logs {
-			if c.Err() == nil && n.level() && n.door.Idle() && n.heads[ref] != last {
+			if c.Err() == nil && n.caughtUp() && n.endpoint.Idle() && n.heads[ref] != last {
 				c.w.fail("%s has published %s up to event %d, and the last one is %d", n, ref, n.heads[ref], last)
 			}
 		}
@@ -230,17 +230,17 @@ func (c *Cluster) compareNodes() {
 // observe notes the outcome of a Step. call is nil if no client has asked for it.
 func (c *Cluster) observe(call *entity.Call, out *entity.Outcome) {
 	for _, e := range out.Events {
-		c.events[spot{e.Ref, e.Seq}] = made{e, c.queued}
+		c.events[logPosition{e.Ref, e.Seq}] = emittedEvent{e, c.queued}
 	}
 	if call != nil {
-		c.stepped(c.attempts[call], out)
+		c.onStep(c.attempts[call], out)
 	}
 }
 
 func (c *Cluster) anyNode() *Node { return c.nodes[c.w.rng.IntN(len(c.nodes))] }
 
-// A Door is where clients come into a Node.
-type Door interface {
+// A Endpoint is where clients come into a Node.
+type Endpoint interface {
 	fmt.Stringer
 	// Submit returns an error instead of calling done if it does not take a command.
 	Submit(call *entity.Call, done func(entity.Result)) *entity.Error

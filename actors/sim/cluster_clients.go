@@ -10,7 +10,7 @@ import (
 // clients are those of a Cluster.
 type clients struct {
 	all        []*client
-	asked      []*reading
+	queries    []*pendingQuery
 	attempts   map[*entity.Call]*attempt
 	latest     map[sender]int // the last request that has reached each entity
 	requests   int            // so far
@@ -48,8 +48,8 @@ type attempt struct {
 	outcome string // of that Step
 }
 
-// A reading is a query that is not answered.
-type reading struct {
+// A pendingQuery is a query that is not answered.
+type pendingQuery struct {
 	call *entity.Call
 	node *Node // nil: it has to be asked again
 }
@@ -59,7 +59,7 @@ const dropOneIn = 25
 
 func (c *Cluster) submit(call *entity.Call) {
 	if c.unanswered++; call.Method.ReadOnly() {
-		c.asked = append(c.asked, &reading{call: call})
+		c.queries = append(c.queries, &pendingQuery{call: call})
 		c.reconnect()
 		return
 	}
@@ -70,7 +70,7 @@ func (c *Cluster) submit(call *entity.Call) {
 	cl := c.all[i]
 	c.requests++
 	cl.open = append(cl.open, &request{call: call, serial: c.requests, began: c.w.elapsed})
-	if c.send(cl); !c.w.ending && c.one(dropOneIn) {
+	if c.send(cl); !c.w.lastRun && c.oneIn(dropOneIn) {
 		c.drop(cl)
 	}
 }
@@ -80,9 +80,9 @@ func (c *Cluster) reconnect() {
 	for _, cl := range c.all {
 		c.send(cl)
 	}
-	for _, q := range c.asked {
+	for _, q := range c.queries {
 		if q.node == nil && len(c.nodes) > 0 {
-			c.ask(q, c.anyNode())
+			c.runQueryAt(q, c.anyNode())
 		}
 	}
 }
@@ -94,7 +94,7 @@ func (c *Cluster) leave(n *Node) {
 			c.drop(cl)
 		}
 	}
-	for _, q := range c.asked {
+	for _, q := range c.queries {
 		if q.node == n {
 			q.node = nil
 		}
@@ -132,8 +132,8 @@ func (c *Cluster) send(cl *client) {
 			}
 		}
 		r.last = a
-		done := func(res entity.Result) { c.answered(cl, a, n, res) }
-		if refused := n.door.Submit(call, done); refused != nil {
+		done := func(res entity.Result) { c.onResult(cl, a, n, res) }
+		if refused := n.endpoint.Submit(call, done); refused != nil {
 			done(entity.Result{Err: refused})
 		} else {
 			c.attempts[call] = a
@@ -141,8 +141,8 @@ func (c *Cluster) send(cl *client) {
 	}
 }
 
-// stepped checks that an attempt runs once, and later that its request takes effect once and in its turn.
-func (c *Cluster) stepped(a *attempt, out *entity.Outcome) {
+// onStep checks that an attempt runs once, and later that its request takes effect once and in its turn.
+func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 	call := a.call
 	switch {
 	case a.denied:
@@ -170,8 +170,8 @@ func (c *Cluster) stepped(a *attempt, out *entity.Outcome) {
 	})
 }
 
-// answered checks that the result of an attempt is that of its Step, which is committed.
-func (c *Cluster) answered(cl *client, a *attempt, n *Node, res entity.Result) {
+// onResult checks that the result of an attempt is that of its Step, which is committed.
+func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
 	call, code := a.call, entity.Code(0)
 	if res.Err != nil {
 		code = res.Err.Code
@@ -196,28 +196,28 @@ func (c *Cluster) answered(cl *client, a *attempt, n *Node, res entity.Result) {
 		c.w.fail("%s has answered %s twice", n, call.Method.Name)
 	}
 	cl.open = slices.DeleteFunc(cl.open, func(r *request) bool { return r == a.request })
-	c.unanswered, c.heard = c.unanswered-1, max(c.heard, n.stamp())
+	c.unanswered, c.releasedRevision = c.unanswered-1, max(c.releasedRevision, n.revision())
 	c.Counts["commands answered"]++
-	c.w.check.replied(res)
+	c.w.check.onReply(res)
 }
 
-// ask runs a query at a node, when that is sure to have all that any client has heard before.
-func (c *Cluster) ask(q *reading, n *Node) {
-	heard := c.heard
+// runQueryAt runs a query at a node, when that is sure to have all that any client has heard before.
+func (c *Cluster) runQueryAt(q *pendingQuery, n *Node) {
+	heard := c.releasedRevision
 	q.node = n
-	n.door.Confirm(func(sure bool) {
+	n.endpoint.Confirm(func(sure bool) {
 		switch {
-		case n.over:
+		case n.stopped:
 		case !sure:
 			q.node = nil
-		case n.stamp() < heard:
-			c.w.fail("%s would answer a query at commit %d, and a client has heard of %d", n, n.stamp(), heard)
+		case n.revision() < heard:
+			c.w.fail("%s would answer a query at commit %d, and a client has heard of %d", n, n.revision(), heard)
 		default:
 			n.Query(q.call, func(res entity.Result) {
-				c.asked = slices.DeleteFunc(c.asked, func(other *reading) bool { return other == q })
+				c.queries = slices.DeleteFunc(c.queries, func(other *pendingQuery) bool { return other == q })
 				c.unanswered--
 				c.Counts["queries answered"]++
-				c.w.check.answered(q.call, res)
+				c.w.check.checkQuery(q.call, res)
 			})
 		}
 	})

@@ -14,25 +14,25 @@ import (
 type Node struct {
 	*host.Replica
 
-	c       *Cluster
-	db      *storage.DB
-	door    Door
-	queries []func()
-	heads   map[entity.Ref]uint64 // the last event of each log that it has published, or had at its start
-	over    bool
+	c        *Cluster
+	db       *storage.DB
+	endpoint Endpoint
+	queries  []func()
+	heads    map[entity.Ref]uint64 // the last event of each log that it has published, or had at its start
+	stopped  bool
 }
 
 // Start starts a node on a store.
-func (c *Cluster) Start(db *storage.DB, door Door) (n *Node, err error) {
-	n = &Node{c: c, db: db, door: door, heads: map[entity.Ref]uint64{}}
+func (c *Cluster) Start(db *storage.DB, endpoint Endpoint) (n *Node, err error) {
+	n = &Node{c: c, db: db, endpoint: endpoint, heads: map[entity.Ref]uint64{}}
 	config := c.w.config(db)
-	config.Scheduler, config.Listener = pool{c.w, n}, ears{n}
+	config.Scheduler, config.Listener = queryScheduler{c.w, n}, nodeListener{n}
 	if n.Replica, err = host.NewReplica(config); err != nil {
 		return nil, err
 	}
-	stamp := n.stamp()
+	revision := n.revision()
 	for at, e := range c.events {
-		if e.committed && e.Revision <= stamp {
+		if e.committed && e.Revision <= revision {
 			n.heads[at.ref] = max(n.heads[at.ref], at.seq)
 		}
 	}
@@ -43,62 +43,62 @@ func (c *Cluster) Start(db *storage.DB, door Door) (n *Node, err error) {
 // End is called when the node has lost its power.
 func (n *Node) End() {
 	c := n.c
-	if n.over = true; c.last != nil && c.last.node == n {
+	if n.stopped = true; c.last != nil && c.last.node == n {
 		c.last.End()
 	}
 	c.nodes = slices.DeleteFunc(c.nodes, func(other *Node) bool { return other == n })
 	c.leave(n)
 }
 
-func (n *Node) String() string { return n.door.String() }
+func (n *Node) String() string { return n.endpoint.String() }
 
-// stamp returns the number of the last commit in its store.
-func (n *Node) stamp() uint64 {
-	stamp, _, err := entity.ReadRevision(n.db)
+// revision returns the number of the last commit in its store.
+func (n *Node) revision() uint64 {
+	revision, _, err := entity.ReadRevision(n.db)
 	if err != nil {
 		n.c.w.fail("read the last commit: %w", err)
 	}
-	return stamp
+	return revision
 }
 
-// level reports whether it has the same commits as the leader, and so as the durable model.
-func (n *Node) level() bool { return n.c.term != nil && n.stamp() == n.c.term.node.stamp() }
+// caughtUp reports whether it has the same commits as the leader, and so as the durable model.
+func (n *Node) caughtUp() bool { return n.c.term != nil && n.revision() == n.c.term.node.revision() }
 
-// pool is the Scheduler of a node's queries.
-type pool struct {
+// queryScheduler is the Scheduler of a node's queries.
+type queryScheduler struct {
 	*world
 	n *Node
 }
 
-func (p pool) Query(f func()) bool {
+func (p queryScheduler) Query(f func()) bool {
 	p.n.queries = append(p.n.queries, f)
 	return true
 }
 
-// ears is the Listener of a node.
-type ears struct{ n *Node }
+// nodeListener is the Listener of a node.
+type nodeListener struct{ n *Node }
 
 // Published checks that the node publishes the committed events, each once and in order, when their rows can be read.
-func (l ears) Published(e *entity.Event) {
+func (l nodeListener) Published(e *entity.Event) {
 	n, c := l.n, l.n.c
 	if e.Seq == 0 {
 		return // It is a signal, which may be lost.
 	}
-	switch want := c.events[spot{e.Ref, e.Seq}]; {
+	switch want := c.events[logPosition{e.Ref, e.Seq}]; {
 	case want.Event == nil || !want.committed:
 		c.w.fail("%s has published event %d of %s, which is not committed", n, e.Seq, e.Ref)
 	case e.Seq != n.heads[e.Ref]+1:
 		c.w.fail("%s has published event %d of %s after %d", n, e.Seq, e.Ref, n.heads[e.Ref])
 	case e != want.Event && describe(e) != describe(want.Event):
 		c.w.fail("%s has published\n%s\nwant\n%s", n, describe(e), describe(want.Event))
-	case e.Revision > n.stamp():
+	case e.Revision > n.revision():
 		c.w.fail("%s has published event %d of %s before it has its rows", n, e.Seq, e.Ref)
 	}
-	n.heads[e.Ref], c.heard = e.Seq, max(c.heard, e.Revision)
+	n.heads[e.Ref], c.releasedRevision = e.Seq, max(c.releasedRevision, e.Revision)
 	c.Counts["events published"]++
 }
 
-func (ears) Released() {}
+func (nodeListener) Released() {}
 
 func describe(e *entity.Event) string {
 	return fmt.Sprint(Format(entity.Outcome{Events: []*entity.Event{e}}), e.Revision, e.At, e.By, e.LastFor, e.Stubbed, e.Audience)
@@ -127,11 +127,11 @@ func (n *Node) Lead(number uint64, wake func()) *Term {
 		c.last.End()
 	}
 	w.trace("%s leads", n)
-	if c.last, w.db = t, n.db; c.flying != nil && c.flying.committed {
-		w.check.synced()
+	if c.last, w.db = t, n.db; c.inFlight != nil && c.inFlight.committed {
+		w.check.onSync()
 	}
-	c.queued, c.flying, w.check.inFlight = &batch{term: number}, nil, stage{}
-	if err := w.check.crashed(); err != nil {
+	c.queued, c.inFlight, w.check.inFlight = &batch{term: number}, nil, commitState{}
+	if err := w.check.checkAfterCrash(); err != nil {
 		w.fail("%s begins to lead: %w", n, err)
 	}
 	return t
@@ -143,7 +143,7 @@ func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 	if t.over {
 		return false, nil
 	}
-	core, err := t.node.NewCore(turns{c.w, t}, log)
+	core, err := t.node.NewCore(termScheduler{c.w, t}, log)
 	if err != nil {
 		return false, err
 	}
@@ -176,8 +176,8 @@ func (t *Term) Commit() error {
 		if g == nil {
 			break
 		}
-		c.w.check.taken()
-		c.queued, c.flying = &batch{term: t.number}, c.queued
+		c.w.check.onTake()
+		c.queued, c.inFlight = &batch{term: t.number}, c.queued
 		if err := t.Sync(g); err != nil || t.over {
 			return err
 		}
@@ -191,35 +191,35 @@ func (t *Term) Commit() error {
 // Applied is called when a node has applied the term's last group.
 func (t *Term) Applied(by *Node) {
 	c := t.node.c
-	if c.last != t || c.flying == nil {
+	if c.last != t || c.inFlight == nil {
 		return // The leader has been faster, or the next one has it already.
 	}
-	if c.flying.committed = true; by == t.node {
-		c.w.check.synced()
-		c.flying = nil
+	if c.inFlight.committed = true; by == t.node {
+		c.w.check.onSync()
+		c.inFlight = nil
 	}
 }
 
-// turns is the Scheduler of a Term. After its end nothing runs.
-type turns struct {
+// termScheduler is the Scheduler of a Term. After its end nothing runs.
+type termScheduler struct {
 	*world
 	t *Term
 }
 
-func (s turns) Send(b *host.Activation, j *host.Job) {
+func (s termScheduler) Send(b *host.Activation, j *host.Job) {
 	if !s.t.over {
 		s.world.Send(b, j)
 	}
 }
 
-func (s turns) Wake() {
+func (s termScheduler) Wake() {
 	s.t.busy = true
 	s.t.wake()
 }
 
-func (s turns) Query(f func()) bool { return !s.t.over && s.world.Query(f) }
+func (s termScheduler) Query(f func()) bool { return !s.t.over && s.world.Query(f) }
 
-func (s turns) After(d time.Duration, f func()) (stop func() bool) {
+func (s termScheduler) After(d time.Duration, f func()) (stop func() bool) {
 	if s.t.over {
 		return func() bool { return true }
 	}

@@ -13,14 +13,14 @@ import (
 	"kith/actors/pb"
 )
 
-// historian is a follower that wants the past. In some lives of the node it is missing, so that it
+// backfillFeature is a follower that wants the past. In some lives of the node it is missing, so that it
 // starts anew on a store with many logs.
-var historian = entity.Feature{Name: "historian", Parts: []entity.Part{
+var backfillFeature = entity.Feature{Name: "historian", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Backfill: true}),
 }}
 
-// A follower handles events early, late, several times or with errors, and checks which it gets.
-type follower struct {
+// A fakeConsumer handles events early, late, several times or with errors, and checks which it gets.
+type fakeConsumer struct {
 	w    *world
 	name string
 
@@ -29,24 +29,24 @@ type follower struct {
 	panics  int                     // in a row
 }
 
-func newFollower(w *world, name string) *follower {
-	return &follower{w: w, name: name, wanted: map[entity.Ref][]uint64{}, handled: map[entity.Ref]uint64{}}
+func newFakeConsumer(w *world, name string) *fakeConsumer {
+	return &fakeConsumer{w: w, name: name, wanted: map[entity.Ref][]uint64{}, handled: map[entity.Ref]uint64{}}
 }
 
-// hire returns the followers of the node's next life.
-func (w *world) hire() map[string]host.Consumer {
+// startConsumers returns the followers of the node's next life.
+func (w *world) startConsumers() map[string]host.Consumer {
 	all := map[string]host.Consumer{}
-	for _, f := range w.followers {
-		if f.name != historian.Name || w.ending || w.rng.IntN(4) > 0 {
+	for _, f := range w.consumers {
+		if f.name != backfillFeature.Name || w.lastRun || w.rng.IntN(4) > 0 {
 			all[f.name] = f
 		}
 	}
 	return all
 }
 
-// happened notes durable events.
-func (w *world) happened(events []*entity.Event) {
-	for _, f := range w.followers {
+// recordEvents notes durable events.
+func (w *world) recordEvents(events []*entity.Event) {
+	for _, f := range w.consumers {
 		for _, e := range events {
 			if w.reg.Consumer(f.name).Consumes(e.Type.Number) {
 				// The id of an erased person is used again. Followers cannot tell the two logs apart: see decision 148.
@@ -60,16 +60,16 @@ func (w *world) happened(events []*entity.Event) {
 }
 
 // Wants implements host.Consumer.
-func (f *follower) Wants(entity.Tenant) bool { return true }
+func (f *fakeConsumer) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Consumer.
-func (f *follower) Handle(e entity.JournalEntry, done func(error)) {
+func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	w := f.w
 	w.trace("%s gets %s/%d", f.name, e.Ref, e.Seq)
 	if !slices.Contains(f.wanted[e.Ref], e.Seq) {
 		w.fail("%s: event %d came before it was durable, or is not wanted", f.name, e.Seq)
 	}
-	f.complete(e.Ref, e.Seq)
+	f.checkComplete(e.Ref, e.Seq)
 	succeed := func() {
 		f.handled[e.Ref] = max(f.handled[e.Ref], e.Seq)
 		done(nil)
@@ -90,23 +90,23 @@ func (f *follower) Handle(e entity.JournalEntry, done func(error)) {
 	f.panics = 0
 }
 
-// complete checks that the follower has handled every event of a log before a seq, except those
+// checkComplete checks that the follower has handled every event of a log before a seq, except those
 // that were given up, or deleted before it could read them in the past.
-func (f *follower) complete(ref entity.Ref, before uint64) {
+func (f *fakeConsumer) checkComplete(ref entity.Ref, before uint64) {
 	for _, seq := range f.wanted[ref] {
-		if seq <= f.handled[ref] || seq >= before || f.name == historian.Name && !f.w.check.has(ref, seq) {
+		if seq <= f.handled[ref] || seq >= before || f.name == backfillFeature.Name && !f.w.check.hasEvent(ref, seq) {
 			continue
 		}
 		view := f.w.db.Snapshot() // After a crash it may have a commit that the model does not have yet.
-		f.w.givenUp(view, ref.Shard())
+		f.w.recordDeadLetters(view, ref.Shard())
 		if err := view.Close(); err != nil || seq > f.handled[ref] {
 			f.w.fail("%s: event %d of %s has never come (%v)", f.name, seq, ref, err)
 		}
 	}
 }
 
-// has reports whether a log has an event.
-func (c *checker) has(ref entity.Ref, seq uint64) bool {
+// hasEvent reports whether a log has an event.
+func (c *checker) hasEvent(ref entity.Ref, seq uint64) bool {
 	key := binary.BigEndian.AppendUint16(nil, ref.Shard())
 	key = binary.BigEndian.AppendUint32(key, uint32(ref.Tenant))
 	key = binary.BigEndian.AppendUint64(append(key, byte(ref.Kind)), ref.ID)
@@ -117,11 +117,11 @@ func (c *checker) has(ref entity.Ref, seq uint64) bool {
 
 var logTable = byte(proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// givenUp notes the events that are dead letters, before those are deleted after a month. That happens
+// recordDeadLetters notes the events that are dead letters, before those are deleted after a month. That happens
 // when the time is set forward.
-func (w *world) givenUp(rows entity.Reader, shard uint16) {
+func (w *world) recordDeadLetters(rows entity.Reader, shard uint16) {
 	err := entity.ReadDeadLetters(rows, shard, func(p entity.DeadLetter) bool {
-		for _, f := range w.followers {
+		for _, f := range w.consumers {
 			if p.Method == f.name && p.Number > f.handled[p.From] {
 				w.trace("%s gives up %s/%d: %s", f.name, p.From, p.Number, p.Reason)
 				f.handled[p.From] = p.Number
@@ -134,11 +134,11 @@ func (w *world) givenUp(rows entity.Reader, shard uint16) {
 	}
 }
 
-// followed checks at the end that every follower has got everything.
-func (w *world) followed() {
-	for _, f := range w.followers {
+// checkConsumers checks at the end that every follower has got everything.
+func (w *world) checkConsumers() {
+	for _, f := range w.consumers {
 		for ref, seqs := range f.wanted {
-			f.complete(ref, seqs[len(seqs)-1]+1)
+			f.checkComplete(ref, seqs[len(seqs)-1]+1)
 		}
 	}
 }

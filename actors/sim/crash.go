@@ -19,7 +19,7 @@ type Run struct {
 	Mutant mutant.ID // a deliberate bug in the real code; the run must fail
 
 	// Tally, if set, counts the results of calls, by the name of the method.
-	Tally map[string]Tally
+	Tally map[string]CallCounts
 
 	// Tables, if set, counts the rows that were written, by table.
 	Tables map[string]int
@@ -28,9 +28,9 @@ type Run struct {
 	Trace func(format string, args ...any)
 }
 
-// A Tally counts how often a method succeeded and how often it was refused. Repeated requests
+// A CallCounts counts how often a method succeeded and how often it was refused. Repeated requests
 // are not counted.
-type Tally struct{ OK, Refused int }
+type CallCounts struct{ OK, Refused int }
 
 // Crash runs random calls of every method on the real host and the real storage. It simulates
 // random fsyncs, power cuts, late and repeated tells, entities that are unloaded, and clocks
@@ -61,7 +61,7 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	if run.Trace == nil {
 		run.Trace = func(string, ...any) {}
 	}
-	reg, err := entity.New(append(slices.Clone(features), historian)...)
+	reg, err := entity.New(append(slices.Clone(features), backfillFeature)...)
 	if err != nil {
 		return nil, err
 	}
@@ -85,10 +85,10 @@ func (d *driver) run(steps int) {
 		}
 	}
 	if d.w.failure == nil {
-		d.end()
+		d.finish()
 	}
 	if d.w.failure == nil {
-		d.erase(steps / 4)
+		d.runErasures(steps / 4)
 	}
 }
 
@@ -99,27 +99,27 @@ func (d *driver) step() error {
 	case p < 6:
 		w.trace("crash")
 		return w.crash(p < 3)
-	case w.check.blind && (p < 70 || p == 96 || p == 97): // The next cases are for the oracle.
-		w.pass(time.Second)
+	case w.check.oracleOff && (p < 70 || p == 96 || p == 97): // The next cases are for the oracle.
+		w.advance(time.Second)
 	case p < 10:
-		d.peek()
+		d.probePost()
 	case p < 30:
-		d.look()
+		d.readLog()
 	case p < 40:
 		d.connect()
 	case p < 70:
-		d.sync(w.check.oracle.device(d.owner()))
+		d.sync(w.check.oracle.device(d.randomDeviceOwner()))
 	case p < 90:
-		w.pass(time.Duration(w.rng.IntN(90)) * time.Second)
+		w.advance(time.Duration(w.rng.IntN(90)) * time.Second)
 		w.sweep()
 	case p < 93:
-		w.pass(time.Duration(w.rng.IntN(60)) * time.Hour)
+		w.advance(time.Duration(w.rng.IntN(60)) * time.Hour)
 	case p < 96:
-		w.touchClock()
+		w.changeClock()
 	case p < 98:
-		d.rest()
+		d.settleAndCheck()
 	case p < 100:
-		d.export(d.caller(false))
+		d.checkExport(d.caller(false))
 	case p < 280 && w.group != nil:
 		w.trace("sync")
 		w.sync()
@@ -128,7 +128,7 @@ func (d *driver) step() error {
 	case p < 360 && len(w.queries) > 0:
 		w.query()
 	case p < 720 && len(w.queues) > 0:
-		w.turn()
+		w.runNextJob()
 	default:
 		d.call()
 	}
@@ -137,54 +137,54 @@ func (d *driver) step() error {
 
 // call makes the next call.
 func (d *driver) call() {
-	d.w.pass(time.Millisecond)
+	d.w.advance(time.Millisecond)
 	if c := d.next(); c != nil {
 		d.w.trace("%s/%s %s %v", c.Caller.User, c.Caller.Device, c.Method.Name, c.Req)
 		d.w.check.submit(c)
 	}
 }
 
-// look requests a position and a page of a log as one of its readers.
-func (d *driver) look() {
-	all := d.talks()
+// readLog requests a position and a page of a log as one of its readers.
+func (d *driver) readLog() {
+	all := d.conversations()
 	if len(all) == 0 {
 		return
 	}
 	w := d.w
-	d.talk = all[w.rng.IntN(len(all))]
-	ref, viewer := d.talk.ref, d.caller(false)
+	d.conv = all[w.rng.IntN(len(all))]
+	ref, viewer := d.conv.ref, d.caller(false)
 	if ref.Tenant != viewer.Tenant {
 		return
 	}
-	node, _ := w.anywhere()
+	node, _ := w.anyReplica()
 	node.Positions(viewer, nil, []entity.Ref{ref}, func(all []entity.Position) {
-		t := w.check.oracle.talk(ref)
-		last := w.check.oracle.last(t, viewer.User)
+		t := w.check.oracle.conversation(ref)
+		last := w.check.oracle.lastReadable(t, viewer.User)
 		if got := all[0]; got.Head != last || (got.Err == nil) != (len(t.members[viewer.User]) > 0) {
 			w.fail("%s: the head is %d (%v) for %s, want %d", ref, got.Head, got.Err, viewer.User, last)
-		} else if got.Err == nil && got.Ended == t.present(viewer.User) {
+		} else if got.Err == nil && got.Ended == t.isMember(viewer.User) {
 			w.fail("%s: ended for %s = %v, which is wrong", ref, viewer.User, got.Ended)
 		} else if !got.Ended && got.Err == nil {
-			t.watching[viewer.User] = true // They subscribe to the log.
+			t.subscribers[viewer.User] = true // They subscribe to the log.
 		}
 	})
 	after := w.rng.Uint64N(w.check.oracle.logs[ref] + 2)
 	node.Replay(viewer, nil, ref, after, 1+w.rng.IntN(12), func(page entity.Page) {
-		if problem := w.check.oracle.page(ref, viewer.User, after, page); problem != "" {
+		if problem := w.check.oracle.checkReplay(ref, viewer.User, after, page); problem != "" {
 			w.fail("a replay of %s after %d for %s: %s", ref, after, viewer.User, problem)
 		}
 	})
 }
 
-// end waits until there is nothing left to do, and then checks the result.
-func (d *driver) end() {
+// finish waits until there is nothing left to do, and then checks the result.
+func (d *driver) finish() {
 	w := d.w
-	w.ending = true
+	w.lastRun = true
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)
 		return
 	}
-	d.lastRest()
+	d.finalSettleAndCheck()
 	d.awaitAnswers()
 	if w.failure != nil {
 		return
@@ -201,21 +201,21 @@ func (d *driver) end() {
 			w.fail("read the outbox: %w", err)
 		}
 	}
-	if problem := w.check.oracle.blocks(); problem != "" {
+	if problem := w.check.oracle.checkBlocks(); problem != "" {
 		w.fail("at the end: %s", problem)
 	}
-	w.followed()
+	w.checkConsumers()
 	d.readEverything()
 	d.compareDevices()
 	d.compareFriends()
 	d.comparePages()
 	d.compareTribes()
-	d.compareNames()
+	d.compareAddresses()
 	d.compareDistricts()
-	d.compareMeetings()
+	d.compareEncounters()
 	d.comparePlaces()
 	d.compareFiles()
-	d.compareTrails()
+	d.compareLiveLocations()
 	d.verify()
 	if err := w.crash(false); err != nil {
 		w.fail("%w", err)
@@ -230,13 +230,13 @@ func (d *driver) verify() {
 		d.w.countRow(key)
 		return true
 	})
-	if err = errors.Join(err, scan, outlived(d.w.reg, view), view.Close()); err != nil {
+	if err = errors.Join(err, scan, checkOrphanedRows(d.w.reg, view), view.Close()); err != nil {
 		d.w.fail("verify the store: %w", err)
 	}
 }
 
-// outlived returns an error if a row that lives with its message is there without it.
-func outlived(reg *entity.Registry, rows entity.Reader) error {
+// checkOrphanedRows returns an error if a row that lives with its message is there without it.
+func checkOrphanedRows(reg *entity.Registry, rows entity.Reader) error {
 	// These have only numbers then. The log says that a message was revoked, and who has hidden it does not see that either.
 	// A message that all have hidden is erased, but its copies stay until its author is.
 	found, err := reg.OrphanedRows(rows, "Log", "HiddenMessage", "HiddenCount", "ForwardedCopies")
@@ -252,7 +252,7 @@ func (d *driver) readEverything() {
 	w := d.w
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
-		for _, user := range people {
+		for _, user := range userIDs {
 			viewer := entity.UserCaller(tenant, user, "")
 			in := map[uint64]pb.Side{}
 			for ref, t := range w.check.oracle.conversations {
@@ -264,13 +264,13 @@ func (d *driver) readEverything() {
 				}
 				after := max(1, w.check.oracle.floor(ref, user)) - 1
 				w.core.Replay(viewer, nil, ref, after, 1<<20, func(page entity.Page) {
-					if problem := w.check.oracle.page(ref, user, after, page); problem != "" {
+					if problem := w.check.oracle.checkReplay(ref, user, after, page); problem != "" {
 						w.fail("at the end, a replay of %s for %s: %s", ref, user, problem)
 					}
 				})
 			}
 			d.compareDialogs(viewer, in)
-			d.export(viewer)
+			d.checkExport(viewer)
 		}
 	}
 	w.settle()
@@ -280,7 +280,7 @@ func (d *driver) readEverything() {
 func (d *driver) compareDialogs(viewer entity.Caller, in map[uint64]pb.Side) {
 	w := d.w
 	listed := map[uint64]pb.Side{}
-	for _, req := range lists() {
+	for _, req := range dialogListRequests() {
 		call, refused := w.reg.NewCall(w.reg.ByName("Dialogs.List"), viewer, req)
 		if refused != nil {
 			w.fail("Dialogs.List: %s", refused.Msg)

@@ -19,14 +19,14 @@ import (
 func powerCut(disk *vfs.MemFS, dir string, seed uint64) (*vfs.MemFS, error) {
 	synced := disk.CrashClone(vfs.CrashCloneCfg{})
 	full := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(seed, 0))})
-	percent := int(fate(seed, "percent", 0) % 101)
+	percent := int(blockHash(seed, "percent", 0) % 101)
 	names, err := full.List(dir)
 	if err != nil {
 		return nil, err
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		if err := tear(synced, full, path.Join(dir, name), seed, percent); err != nil {
+		if err := applyTornWrites(synced, full, path.Join(dir, name), seed, percent); err != nil {
 			return nil, err
 		}
 	}
@@ -40,21 +40,21 @@ func powerCut(disk *vfs.MemFS, dir string, seed uint64) (*vfs.MemFS, error) {
 // blockBytes is the size of a block, which a disk writes completely or not at all.
 const blockBytes = 4096
 
-// tear adds those blocks to a file that were not synced but survive.
-func tear(synced, full *vfs.MemFS, name string, seed uint64, percent int) error {
+// applyTornWrites adds those blocks to a file that were not synced but survive.
+func applyTornWrites(synced, full *vfs.MemFS, name string, seed uint64, percent int) error {
 	if info, err := full.Stat(name); err != nil || info.IsDir() {
 		return err
 	}
-	all, err := read(full, name)
+	all, err := readFile(full, name)
 	if err != nil {
 		return err
 	}
-	kept, err := read(synced, name)
-	if err != nil && int(fate(seed, "entry"+path.Ext(name), 0)%100) >= percent {
+	kept, err := readFile(synced, name)
+	if err != nil && int(blockHash(seed, "entry"+path.Ext(name), 0)%100) >= percent {
 		return nil // Its directory entry is lost, and so is the file.
 	}
 	for at := 0; at < len(all); at += blockBytes {
-		if int(fate(seed, path.Ext(name), at)%100) >= percent {
+		if int(blockHash(seed, path.Ext(name), at)%100) >= percent {
 			continue
 		}
 		block := all[at:min(at+blockBytes, len(all))]
@@ -74,7 +74,7 @@ func tear(synced, full *vfs.MemFS, name string, seed uint64, percent int) error 
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-func read(fs *vfs.MemFS, name string) (content []byte, err error) {
+func readFile(fs *vfs.MemFS, name string) (content []byte, err error) {
 	f, err := fs.Open(name)
 	if err != nil {
 		return nil, err
@@ -83,8 +83,8 @@ func read(fs *vfs.MemFS, name string) (content []byte, err error) {
 	return io.ReadAll(f)
 }
 
-// fate returns a pseudo-random number that depends only on its arguments.
-func fate(seed uint64, kind string, at int) uint64 {
+// blockHash returns a pseudo-random number that depends only on its arguments.
+func blockHash(seed uint64, kind string, at int) uint64 {
 	h := fnv.New64a()
 	_, _ = io.WriteString(h, kind) // A hash never fails.
 	return rand.New(rand.NewPCG(seed^h.Sum64(), uint64(at))).Uint64()

@@ -19,7 +19,7 @@ import (
 
 // The pools of users and devices are small, so that calls collide.
 var (
-	people  = []string{"ann", "bob", "cat", "dan"}
+	userIDs = []string{"ann", "bob", "cat", "dan"}
 	devices = []string{"phone", "laptop"}
 )
 
@@ -30,14 +30,14 @@ type driver struct {
 	sent  []*entity.Call // commands with a request id, to be repeated
 	nonce int
 
-	talk    *talk          // the conversation that the next call is about, if there is one
-	by      entity.Ref     // who makes the next call
-	planned []*entity.Call // the next calls, sometimes with others in between; nil: see pause
-	item    uint64         // the scheduled message that the next call refers to; 0: any
-	greets  bool           // phones have met, and the story goes on
+	conv             *conversationModel // the conversation that the next call is about, if there is one
+	by               entity.Ref         // who makes the next call
+	planned          []*entity.Call     // the next calls, sometimes with others in between; nil: see pause
+	item             uint64             // the scheduled message that the next call refers to; 0: any
+	encounterPending bool               // phones have met, and the story goes on
 
 	features []entity.Feature
-	trial    entity.SimHints // of the feature whose method is called next
+	hints    entity.SimHints // of the feature whose method is called next
 	marked   uint64          // the seq of the feature's message that the next call refers to; 0: any seq
 }
 
@@ -52,47 +52,47 @@ const (
 // next returns a new call, an earlier call, or an earlier call with another body. It returns
 // nil if the gateway would refuse the call, or after a pause.
 func (d *driver) next() *entity.Call {
-	if len(d.planned) > 0 && !d.one(4) {
+	if len(d.planned) > 0 && !d.oneIn(4) {
 		c := d.planned[0]
 		if d.planned = d.planned[1:]; c == nil {
 			d.w.settle()
 		}
 		return c
 	}
-	for _, story := range []struct {
+	for _, scenario := range []struct {
 		once int // in so many calls
 		plan func()
 	}{
-		{50, d.gather}, {80, d.meet}, {80, d.follow}, {50, d.guard}, {100, d.exchange}, {80, d.signIn}, {400, d.rename}, {200, d.spurn},
-		{120, d.cross}, {4, d.greet}, {200, d.relabel},
-		{100, d.stroll}, {50, d.settleDown}, {100, d.revisit}, {200, d.govern}, {40, d.share}, {1, d.shareOn},
-		{150, d.host}, {50, d.police}, {120, d.knock}, {80, d.setOut}, {1, d.walkOn},
-		{80, d.found}, {50, d.publish}, {40, d.quarrel}, {100, d.rule}, {15, d.judge}, {150, d.subscribe}, {300, d.discover},
-		{25, d.organise}, {4, d.rush},
-		{50, d.consult}, {1, d.respond}, {60, d.showModel},
+		{50, d.planLargeGroup}, {80, d.planFriendship}, {80, d.planFollow}, {50, d.planGuardian}, {100, d.planContactImport}, {80, d.planSignIn}, {400, d.planUsername}, {200, d.planDeclineInvitation},
+		{120, d.planEncounter}, {4, d.planWaves}, {200, d.planAccessories},
+		{100, d.planNearby}, {50, d.planPlace}, {100, d.planAuthorActions}, {200, d.planAdminActions}, {40, d.planUpload}, {1, d.planUploadSteps},
+		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
+		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
+		{25, d.planMeetup}, {4, d.planRSVPs},
+		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
 	} {
-		if len(d.planned) == 0 && d.one(story.once) {
-			story.plan()
+		if len(d.planned) == 0 && d.oneIn(scenario.once) {
+			scenario.plan()
 		}
 	}
-	if len(d.sent) > 0 && d.one(6) {
-		return d.again(d.sent[d.w.rng.IntN(len(d.sent))])
+	if len(d.sent) > 0 && d.oneIn(6) {
+		return d.retry(d.sent[d.w.rng.IntN(len(d.sent))])
 	}
 	m := d.method()
-	d.talk = nil
-	if all := d.about(m.Name); len(all) > 0 && !d.one(16) {
-		d.talk = all[d.w.rng.IntN(len(all))]
+	d.conv = nil
+	if all := d.targetsFor(m.Name); len(all) > 0 && !d.oneIn(16) {
+		d.conv = all[d.w.rng.IntN(len(all))]
 	}
-	d.canvass(m)
+	d.targetFeatureMessage(m)
 	caller := d.caller(m.Name == "Groups.Join")
-	d.regret(m.Name, &caller)
+	d.targetScheduledMessage(m.Name, &caller)
 	d.by = caller.Ref()
 	if m.Name == "Devices.Connect" { // The gateway calls it after it has verified a token.
 		req := &pb.ConnectDeviceRequest{Os: d.pick("linux", "ios"), IssuedAt: d.w.core.Now().Unix()}
-		if d.one(4) {
+		if d.oneIn(4) {
 			req.IssuedAt -= d.w.rng.Int64N(600)
 		}
-		if d.one(2) { // Others may have had the same phone number before.
+		if d.oneIn(2) { // Others may have had the same phone number before.
 			req.PhoneNumber = firstNumber + d.w.rng.Uint64N(phoneNumbers)
 		}
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: caller, Req: req}
@@ -103,7 +103,7 @@ func (d *driver) next() *entity.Call {
 		mark.UserId = caller.User
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: entity.Caller{Tenant: caller.Tenant}, Req: req}
 	}
-	if m.AsTenant != 0 && d.w.check.blind && d.one(4) { // The oracle knows only people.
+	if m.AsTenant != 0 && d.w.check.oracleOff && d.oneIn(4) { // The oracle knows only people.
 		caller = entity.KeyCaller(caller.Tenant, "shop", "")
 	}
 	c, err := d.w.reg.NewCall(m, caller, req)
@@ -117,12 +117,12 @@ func (d *driver) next() *entity.Call {
 	return c
 }
 
-// again repeats a call, or reuses its request id for another body.
-func (d *driver) again(old *entity.Call) *entity.Call {
+// retry repeats a call, or reuses its request id for another body.
+func (d *driver) retry(old *entity.Call) *entity.Call {
 	c := *old
-	if d.one(5) {
+	if d.oneIn(5) {
 		c.Req = proto.Clone(old.Req)
-		d.try(old.Method.Feature)
+		d.useHints(old.Method.Feature)
 		d.fill(c.Req.ProtoReflect(), 0)
 		m := c.Req.ProtoReflect()
 		m.Set(m.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(old.RequestID))
@@ -137,71 +137,71 @@ func (d *driver) again(old *entity.Call) *entity.Call {
 // because these decide who receives and reads everything else.
 func (d *driver) method() *entity.Method {
 	methods := slices.DeleteFunc(d.w.reg.Methods(), func(m *entity.Method) bool {
-		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.blind // See erase.
+		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.oracleOff // See erase.
 	})
-	if d.one(3) {
+	if d.oneIn(3) {
 		methods = slices.DeleteFunc(methods, func(m *entity.Method) bool { return m.Feature != "groups" })
 	}
 	m := methods[d.w.rng.IntN(len(methods))]
 	switch {
-	case d.one(4) || d.enough(m.Name):
+	case d.oneIn(4) || d.atLimit(m.Name):
 		return d.w.reg.ByName("Messages.Send")
-	case d.one(16): // Scheduled actions need several calls about the same message.
+	case d.oneIn(16): // Scheduled actions need several calls about the same message.
 		return d.w.reg.ByName(d.pick("Timers.Schedule", "Timers.ChangeScheduled", "Timers.CancelScheduled", "Timers.SetAutoDelete"))
-	case d.one(16): // Sides change seldom, unless the same two people are concerned.
+	case d.oneIn(16): // Sides change seldom, unless the same two people are concerned.
 		return d.w.reg.ByName(d.pick("Directs.Open", "Directs.Accept", "Directs.Decline", "Directs.Clear", "Privacy.Block", "Privacy.Unblock"))
-	case d.one(8): // Messages that were sent must also be read, deleted and revoked.
+	case d.oneIn(8): // Messages that were sent must also be read, deleted and revoked.
 		return d.w.reg.ByName(d.pick("Receipts.MarkRead", "Receipts.MarkDelivered", "Messages.Delete", "Messages.Revoke"))
 	}
 	return m
 }
 
-// enough reports whether the method should not be called again: a driver creates few groups
+// atLimit reports whether the method should not be called again: a driver creates few groups
 // and channels, and dissolves few of them.
-func (d *driver) enough(method string) bool {
+func (d *driver) atLimit(method string) bool {
 	switch method {
 	case "Groups.Create":
-		return len(slices.DeleteFunc(d.about("Groups."), func(t *talk) bool { return t.forum.tribe || t.forum.under != nil })) >= maxGroups
+		return len(slices.DeleteFunc(d.targetsFor("Groups."), func(t *conversationModel) bool { return t.posts.tribe || t.posts.parent != nil })) >= maxGroups
 	case "Tribes.Create":
-		return len(d.about("Tribes.")) >= maxTribes
+		return len(d.targetsFor("Tribes.")) >= maxTribes
 	case "Channels.Create":
-		return len(d.about("Channels.")) >= maxGroups/2
+		return len(d.targetsFor("Channels.")) >= maxGroups/2
 	case "Groups.Dissolve":
-		return !d.one(3)
+		return !d.oneIn(3)
 	default:
 		return false
 	}
 }
 
-// about returns the conversations to which a method can apply.
-func (d *driver) about(method string) []*talk {
-	return slices.DeleteFunc(d.talks(), func(t *talk) bool {
+// targetsFor returns the conversations to which a method can apply.
+func (d *driver) targetsFor(method string) []*conversationModel {
+	return slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool {
 		switch service, _, _ := strings.Cut(method, "."); service {
 		case "Groups":
 			return !t.group
 		case "Channels":
 			return !t.channel
 		case "Tribes", "Reports", "Meetups":
-			return !t.forum.tribe
+			return !t.posts.tribe
 		case "Posts", "Comments", "Favourites", "Browsing":
 			return !t.hasPosts()
 		case "Directs":
-			return t.pair.people == nil
+			return t.direct.people == nil
 		default:
 			return false
 		}
 	})
 }
 
-// talks returns the conversations that durably exist, in a stable order. It leaves out most of
+// conversations returns the conversations that durably exist, in a stable order. It leaves out most of
 // those without members, because little happens there.
-func (d *driver) talks() []*talk {
+func (d *driver) conversations() []*conversationModel {
 	all := slices.Collect(maps.Values(d.w.check.oracle.conversations))
 	slices.SortFunc(all, byRef)
-	return slices.DeleteFunc(all, func(t *talk) bool { return len(t.members) == 0 || t.empty() && !d.one(16) })
+	return slices.DeleteFunc(all, func(t *conversationModel) bool { return len(t.members) == 0 || t.empty() && !d.oneIn(16) })
 }
 
-func byRef(a, b *talk) int {
+func byRef(a, b *conversationModel) int {
 	return cmp.Or(cmp.Compare(a.ref.Tenant, b.ref.Tenant), cmp.Compare(a.ref.ID, b.ref.ID))
 }
 
@@ -212,13 +212,13 @@ func (d *driver) caller(joins bool) entity.Caller {
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	user := d.pick(people...)
-	if d.talk != nil {
-		if !d.one(20) {
-			t = d.talk.ref.Tenant
+	user := d.pick(userIDs...)
+	if d.conv != nil {
+		if !d.oneIn(20) {
+			t = d.conv.ref.Tenant
 		}
-		in := slices.DeleteFunc(slices.Clone(people), func(user string) bool { return d.talk.present(user) == joins })
-		if len(in) > 0 && !d.one(4) {
+		in := slices.DeleteFunc(slices.Clone(userIDs), func(user string) bool { return d.conv.isMember(user) == joins })
+		if len(in) > 0 && !d.oneIn(4) {
 			user = d.pick(in...)
 		}
 	}
@@ -234,7 +234,7 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		fd := fields.Get(i)
-		if fd.ContainingOneof() != nil && d.one(3) || fd.HasOptionalKeyword() && d.one(2) {
+		if fd.ContainingOneof() != nil && d.oneIn(3) || fd.HasOptionalKeyword() && d.oneIn(2) {
 			continue
 		}
 		switch {
@@ -251,21 +251,21 @@ func (d *driver) fill(m protoreflect.Message, depth int) {
 			m.Set(fd, protoreflect.ValueOfList(list))
 		case fd.Message() == nil:
 			m.Set(fd, d.scalar(fd))
-		case fd.Message() == contents:
+		case fd.Message() == contentDescriptor:
 			m.Set(fd, protoValue(d.content()))
-		case fd.Name() == "readers" && (d.talk == nil || !d.talk.hasPosts()) && !d.one(8):
-		case depth < maxDepth && (fd.Name() == "filter" || d.one(4)):
+		case fd.Name() == "readers" && (d.conv == nil || !d.conv.hasPosts()) && !d.oneIn(8):
+		case depth < maxDepth && (fd.Name() == "filter" || d.oneIn(4)):
 			d.fill(m.Mutable(fd).Message(), depth+1)
 		}
 	}
 }
 
-var contents = (&pb.Content{}).ProtoReflect().Descriptor()
+var contentDescriptor = (&pb.Content{}).ProtoReflect().Descriptor()
 
 // scalar returns a value for a field that is not a message.
 func (d *driver) scalar(fd protoreflect.FieldDescriptor) protoreflect.Value {
 	small := int32(d.w.rng.IntN(16) - 4)
-	if values := d.trial.Values[string(fd.Name())]; len(values) > 0 && !d.one(8) {
+	if values := d.hints.Values[string(fd.Name())]; len(values) > 0 && !d.oneIn(8) {
 		if v, ok := valueOf(fd, d.pick(values...)); ok {
 			return v
 		}
@@ -279,11 +279,11 @@ func (d *driver) scalar(fd protoreflect.FieldDescriptor) protoreflect.Value {
 		return protoreflect.ValueOfUint64(d.number(fd.Name()))
 	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
 		if fd.Name() == "seconds" {
-			return protoreflect.ValueOfUint32(spans[d.w.rng.IntN(len(spans))])
+			return protoreflect.ValueOfUint32(ttlSeconds[d.w.rng.IntN(len(ttlSeconds))])
 		}
 		return protoreflect.ValueOfUint32(d.w.rng.Uint32N(12))
 	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
-		if fd.Name() == "at" && !d.one(8) || d.one(2) { // Usually a time a few minutes from now.
+		if fd.Name() == "at" && !d.oneIn(8) || d.oneIn(2) { // Usually a time a few minutes from now.
 			return protoreflect.ValueOfInt64(d.w.core.Now().Add(time.Duration(small) * time.Minute).UnixMilli())
 		}
 		return protoreflect.ValueOfInt64(int64(small))
@@ -294,7 +294,7 @@ func (d *driver) scalar(fd protoreflect.FieldDescriptor) protoreflect.Value {
 	case protoreflect.FloatKind:
 		return protoreflect.ValueOfFloat32(float32(d.float(small)))
 	case protoreflect.BoolKind:
-		return protoreflect.ValueOfBool(d.one(2))
+		return protoreflect.ValueOfBool(d.oneIn(2))
 	case protoreflect.EnumKind:
 		return protoreflect.ValueOfEnum(protoreflect.EnumNumber(d.w.rng.IntN(fd.Enum().Values().Len() + 1)))
 	default:
@@ -305,16 +305,16 @@ func (d *driver) scalar(fd protoreflect.FieldDescriptor) protoreflect.Value {
 // text returns a value for a string field.
 func (d *driver) text(field protoreflect.Name) string {
 	switch {
-	case (field == "user_id" || field == "user_ids") && d.one(24):
+	case (field == "user_id" || field == "user_ids") && d.oneIn(24):
 		return assistant
 	case field == "user_id" || field == "user_ids":
-		return d.pick(people...)
+		return d.pick(userIDs...)
 	case field == "device_id":
 		return d.pick(devices...)
 	case field == "request_id":
 		d.nonce++
 		return fmt.Sprintf("r%d", d.nonce)
-	case field == "cursor" && !d.one(8):
+	case field == "cursor" && !d.oneIn(8):
 		return ""
 	default:
 		return d.pick("", "a", "town square", "news\nhere", "👍")
@@ -325,11 +325,11 @@ func (d *driver) text(field protoreflect.Name) string {
 func (d *driver) number(field protoreflect.Name) uint64 {
 	switch field {
 	case "conversation_id", "tribe_id":
-		return d.conversation()
+		return d.conversationID()
 	case "via":
-		return d.via()
+		return d.viaConversationID()
 	case "to_conversation_id":
-		return d.anywhere()
+		return d.anyConversationID()
 	case "id":
 		return cmp.Or(d.item, d.w.rng.Uint64N(4))
 	default:
@@ -359,37 +359,37 @@ func valueOf(fd protoreflect.FieldDescriptor, words string) (v protoreflect.Valu
 	}
 }
 
-// try selects the declared test values of a feature for the next requests.
-func (d *driver) try(feature string) {
-	d.trial, d.marked = entity.SimHints{}, 0
+// useHints selects the declared test values of a feature for the next requests.
+func (d *driver) useHints(feature string) {
+	d.hints, d.marked = entity.SimHints{}, 0
 	for _, f := range d.features {
 		if f.Name == feature {
-			d.trial = f.SimHints
+			d.hints = f.SimHints
 		}
 	}
 }
 
-// canvass usually makes a call refer to an existing message of its feature, if it refers to a
+// targetFeatureMessage usually makes a call refer to an existing message of its feature, if it refers to a
 // message at all. A random message would seldom be one of the feature's.
-func (d *driver) canvass(m *entity.Method) {
-	d.try(m.Feature)
-	if d.trial.TextEntity == "" || !namesMessage(m) || d.one(8) {
+func (d *driver) targetFeatureMessage(m *entity.Method) {
+	d.useHints(m.Feature)
+	if d.hints.TextEntity == "" || !refersToMessage(m) || d.oneIn(8) {
 		return
 	}
-	if talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.TextEntity) == 0 }); len(talks) > 0 {
-		d.talk = talks[d.w.rng.IntN(len(talks))]
-		d.marked = d.talk.last(d.trial.TextEntity)
+	if convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return t.lastMarked(d.hints.TextEntity) == 0 }); len(convs) > 0 {
+		d.conv = convs[d.w.rng.IntN(len(convs))]
+		d.marked = d.conv.lastMarked(d.hints.TextEntity)
 	}
 }
 
-func namesMessage(m *entity.Method) bool {
+func refersToMessage(m *entity.Method) bool {
 	fields := m.New().ProtoReflect().Descriptor().Fields()
 	return fields.ByName("seq") != nil || fields.ByName("seqs") != nil
 }
 
-// last returns the seq of the last message with this mark, or 0 if there is none. Every message has the empty one.
-func (t *talk) last(mark string) (last uint64) {
-	for seq, said := range t.said {
+// lastMarked returns the seq of the last message with this mark, or 0 if there is none. Every message has the empty one.
+func (t *conversationModel) lastMarked(mark string) (last uint64) {
+	for seq, said := range t.messages {
 		if marks := said.content.GetText().GetEntities(); mark == "" && said.content != nil || len(marks) > 0 && marks[0].Type == mark {
 			last = max(last, seq)
 		}
@@ -399,7 +399,7 @@ func (t *talk) last(mark string) (last uint64) {
 
 // float returns a small number plus one half, or sometimes NaN.
 func (d *driver) float(small int32) float64 {
-	if d.one(8) {
+	if d.oneIn(8) {
 		return math.NaN()
 	}
 	return float64(small) + 0.5
@@ -408,46 +408,46 @@ func (d *driver) float(small int32) float64 {
 // seq usually returns a seq that exists in the conversation.
 func (d *driver) seq() uint64 {
 	most := uint64(2)
-	if d.talk != nil {
-		most += d.w.check.oracle.logs[d.talk.ref]
+	if d.conv != nil {
+		most += d.w.check.oracle.logs[d.conv.ref]
 	}
 	return d.w.rng.Uint64N(most)
 }
 
-func (d *driver) conversation() uint64 {
-	if d.talk == nil || d.one(24) {
+func (d *driver) conversationID() uint64 {
+	if d.conv == nil || d.oneIn(24) {
 		return d.w.rng.Uint64N(4) // There is no such conversation.
 	}
-	return d.talk.ref.ID
+	return d.conv.ref.ID
 }
 
-// via returns a conversation that the caller may share with somebody, or 0, the default.
-func (d *driver) via() uint64 {
-	if d.one(2) {
+// viaConversationID returns a conversation that the caller may share with somebody, or 0, the default.
+func (d *driver) viaConversationID() uint64 {
+	if d.oneIn(2) {
 		return 0
 	}
-	return d.anywhere()
+	return d.anyConversationID()
 }
 
-// anywhere returns any conversation, or 0 if there is none.
-func (d *driver) anywhere() uint64 {
-	all := d.talks()
+// anyConversationID returns any conversation, or 0 if there is none.
+func (d *driver) anyConversationID() uint64 {
+	all := d.conversations()
 	if len(all) == 0 {
 		return 0
 	}
 	return all[d.w.rng.IntN(len(all))].ref.ID
 }
 
-// spans are times in seconds, for keeping messages and for a status. 0 means for ever. Some of
+// ttlSeconds are times in seconds, for keeping messages and for a status. 0 means for ever. Some of
 // the others end before the simulation does.
-var spans = []uint32{0, 0, 0, 1, 12, 20, 60, 600, 7200}
+var ttlSeconds = []uint32{0, 0, 0, 1, 12, 20, 60, 600, 7200}
 
 // content returns a message with a new text, or sometimes an empty one.
 func (d *driver) content() *pb.Content {
 	d.nonce++
 	text := fmt.Sprintf("word%d\n", d.nonce)
-	if u := d.latestUpload(); u != nil && d.one(6) {
-		return u.picture(text)
+	if u := d.latestUpload(); u != nil && d.oneIn(6) {
+		return u.imageContent(text)
 	}
 	switch d.w.rng.IntN(12) {
 	case 0:
@@ -455,7 +455,7 @@ func (d *driver) content() *pb.Content {
 	case 1, 2:
 		return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "dice", Data: text}}}
 	case 3, 4, 5:
-		part := &pb.TextEntity{Type: "mention", Length: 1, Value: d.pick(people...)}
+		part := &pb.TextEntity{Type: "mention", Length: 1, Value: d.pick(userIDs...)}
 		return pb.TextContent(text, part)
 	default:
 		return pb.TextContent(text)
@@ -464,8 +464,8 @@ func (d *driver) content() *pb.Content {
 
 func (d *driver) pick(from ...string) string { return from[d.w.rng.IntN(len(from))] }
 
-// one returns true once in n times on average.
-func (d *driver) one(n int) bool { return d.w.rng.IntN(n) == 0 }
+// oneIn returns true once in n times on average.
+func (d *driver) oneIn(n int) bool { return d.w.rng.IntN(n) == 0 }
 
 func protoValue(m proto.Message) protoreflect.Value {
 	return protoreflect.ValueOfMessage(m.ProtoReflect())

@@ -22,8 +22,8 @@ type album struct {
 	fresh   []uint64 // items for which nothing is planned yet
 }
 
-// collected learns from a call that has succeeded.
-func (p *depot) collected(call *entity.Call, reply proto.Message) {
+// recordAlbumCall learns from a call that has succeeded.
+func (p *fileModel) recordAlbumCall(call *entity.Call, reply proto.Message) {
 	switch req := call.Req.(type) {
 	case *pb.CreateAlbumRequest:
 		p.albums = append(p.albums, album{in: call.To, seq: reply.(*pb.CreateAlbumResponse).Seq, by: call.Caller})
@@ -36,23 +36,23 @@ func (p *depot) collected(call *entity.Call, reply proto.Message) {
 	}
 }
 
-// collect plans an upload for each new album, and what people do about each new item.
-func (d *driver) collect() {
-	for i := range d.w.check.depot.albums {
-		a := &d.w.check.depot.albums[i]
+// planAlbumActions plans an upload for each new album, and what people do about each new item.
+func (d *driver) planAlbumActions() {
+	for i := range d.w.check.files.albums {
+		a := &d.w.check.files.albums[i]
 		if !a.planned {
 			a.planned = true
 			d.planOwn(a.by, &pb.BeginFileRequest{Bytes: 9, Name: "a.png"})
 		}
 		for _, id := range a.fresh {
-			for _, user := range people {
+			for _, user := range userIDs {
 				who := entity.UserCaller(a.in.Tenant, user, d.pick(devices...))
-				if d.one(2) {
+				if d.oneIn(2) {
 					d.planOwn(who, &pb.RequestRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id})
 				}
 			}
 			d.planOwn(a.by, &pb.AlbumItemsRequest{ConversationId: a.in.ID, Seq: a.seq})
-			if !d.one(4) {
+			if !d.oneIn(4) {
 				d.planOwn(a.by, []proto.Message{
 					&pb.DeclineRemovalRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
 					&pb.RemoveAlbumItemRequest{ConversationId: a.in.ID, Seq: a.seq, ItemId: id},
@@ -67,20 +67,20 @@ func (d *driver) collect() {
 	}
 }
 
-// addToAlbums plans that the owner of a file tries to add it to each album of their tenant, and sometimes makes another one.
-func (d *driver) addToAlbums(u *upload) {
-	for _, t := range d.talks() {
-		if t.ref.Tenant == u.by.Tenant && t.hasPosts() && t.present(u.by.User) && len(d.w.check.depot.albums) < maxAlbums {
-			req := &pb.CreateAlbumRequest{ConversationId: t.ref.ID, Title: d.text("title"), Shared: t.forum.tribe}
-			if !t.forum.tribe || t.forum.visibility == pb.Conversation_PUBLIC { // So that strangers can plead, too.
+// planAddToAlbums plans that the owner of a file tries to add it to each album of their tenant, and sometimes makes another one.
+func (d *driver) planAddToAlbums(u *upload) {
+	for _, t := range d.conversations() {
+		if t.ref.Tenant == u.by.Tenant && t.hasPosts() && t.isMember(u.by.User) && len(d.w.check.files.albums) < maxAlbums {
+			req := &pb.CreateAlbumRequest{ConversationId: t.ref.ID, Title: d.text("title"), Shared: t.posts.tribe}
+			if !t.posts.tribe || t.posts.visibility == pb.Conversation_PUBLIC { // So that strangers can plead, too.
 				req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
 			}
 			d.planOwn(u.by, req)
 		}
 	}
-	for _, a := range d.w.check.depot.albums {
-		if a.in.Tenant == u.by.Tenant && !u.once {
-			item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: u.picture(d.text("caption")).GetImage()}}
+	for _, a := range d.w.check.files.albums {
+		if a.in.Tenant == u.by.Tenant && !u.viewOnce {
+			item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: u.imageContent(d.text("caption")).GetImage()}}
 			d.planOwn(u.by, &pb.AddToAlbumRequest{ConversationId: a.in.ID, Seq: a.seq, Items: []*pb.Album_Item{item, item}})
 		}
 	}

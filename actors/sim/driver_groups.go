@@ -10,60 +10,60 @@ import (
 	"kith/actors/pb"
 )
 
-// gather plans a crowd: all users join a group while messages are sent there, perform the
+// planLargeGroup plans a crowd: all users join a group while messages are sent there, perform the
 // actions that features declare for a crowd, and then mostly leave. Random calls seldom come
 // in this order. But only this order makes a conversation large and small again while much is
 // in progress.
-func (d *driver) gather() {
-	groups := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group || t.empty() })
+func (d *driver) planLargeGroup() {
+	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
 		return
 	}
-	d.talk = groups[d.w.rng.IntN(len(groups))]
-	id := d.talk.ref.ID
-	hidden := d.one(2)
-	for _, user := range people {
-		if d.talk.roles[user] >= pb.Role_ADMIN {
+	d.conv = groups[d.w.rng.IntN(len(groups))]
+	id := d.conv.ref.ID
+	hidden := d.oneIn(2)
+	for _, user := range userIDs {
+		if d.conv.roles[user] >= pb.Role_ADMIN {
 			d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
-			guest := d.pick(people...) // They are added or invited, as they choose.
+			guest := d.pick(userIDs...) // They are added or invited, as they choose.
 			d.plan(guest, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience(1 + d.w.rng.IntN(2))})
 			d.plan(user, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{guest}})
 		}
 	}
-	for _, user := range d.shuffled() {
+	for _, user := range d.shuffledUsers() {
 		d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
 		if other := groups[d.w.rng.IntN(len(groups))]; other.roles[user] >= pb.Role_ADMIN {
 			d.plan(user, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: id, Via: other.ref.ID})
 		}
 	}
-	for _, user := range d.shuffled() {
+	for _, user := range d.shuffledUsers() {
 		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
 		d.plan(user, "Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: d.seq(), Content: d.content()})
-		if other := groups[d.w.rng.IntN(len(groups))]; other.present(user) {
+		if other := groups[d.w.rng.IntN(len(groups))]; other.isMember(user) {
 			d.plan(user, "Messages.Forward", &pb.ForwardRequest{ConversationId: id, Seqs: []uint64{d.seq()}, ToConversationId: other.ref.ID})
 		}
-		d.together(user)
+		d.planFeatureActions(user)
 		d.plan(user, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
-		if d.one(4) {
+		if d.oneIn(4) {
 			d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 		}
 	}
-	for _, user := range people {
+	for _, user := range userIDs {
 		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
 	}
 }
 
-// spurn plans that somebody declines an invitation. Most random guests are added at once.
-func (d *driver) spurn() {
-	groups := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group || t.empty() })
+// planDeclineInvitation plans that somebody declines an invitation. Most random guests are added at once.
+func (d *driver) planDeclineInvitation() {
+	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
 		return
 	}
-	d.talk = groups[d.w.rng.IntN(len(groups))]
-	all, id := d.shuffled(), d.talk.ref.ID
-	host := slices.IndexFunc(all, func(user string) bool { return d.talk.roles[user] >= pb.Role_ADMIN })
-	guest := slices.IndexFunc(all, func(user string) bool { return !d.talk.present(user) })
+	d.conv = groups[d.w.rng.IntN(len(groups))]
+	all, id := d.shuffledUsers(), d.conv.ref.ID
+	host := slices.IndexFunc(all, func(user string) bool { return d.conv.roles[user] >= pb.Role_ADMIN })
+	guest := slices.IndexFunc(all, func(user string) bool { return !d.conv.isMember(user) })
 	if host < 0 || guest < 0 {
 		return
 	}
@@ -74,17 +74,19 @@ func (d *driver) spurn() {
 	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
 }
 
-// govern plans what an admin does: they invite the members of another conversation, or change their channel.
-func (d *driver) govern() {
-	all, user, signed := d.talks(), d.pick(people...), d.one(2)
+// planAdminActions plans what an admin does: they invite the members of another conversation, or change their channel.
+func (d *driver) planAdminActions() {
+	all, user, signed := d.conversations(), d.pick(userIDs...), d.oneIn(2)
 	for _, t := range all {
-		if d.talk = t; t.roles[user] < pb.Role_ADMIN {
+		if d.conv = t; t.roles[user] < pb.Role_ADMIN {
 			continue
 		}
 		if t.channel {
 			d.plan(user, "Channels.Change", &pb.ChangeChannelRequest{ConversationId: t.ref.ID, Signatures: &signed})
 		}
-		via := slices.IndexFunc(all, func(other *talk) bool { return other != t && other.ref.Tenant == t.ref.Tenant && other.present(user) })
+		via := slices.IndexFunc(all, func(other *conversationModel) bool {
+			return other != t && other.ref.Tenant == t.ref.Tenant && other.isMember(user)
+		})
 		if t.group && via >= 0 {
 			d.plan(user, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: t.ref.ID, Via: all[via].ref.ID})
 			d.pause()
@@ -92,40 +94,40 @@ func (d *driver) govern() {
 	}
 }
 
-// revisit plans what an author does about their message, which may be a poll. Random calls seldom name both.
-func (d *driver) revisit() {
+// planAuthorActions plans what an author does about their message, which may be a poll. Random calls seldom name both.
+func (d *driver) planAuthorActions() {
 	for _, methods := range [][]string{{"Receipts.Readers", "Reactions.React", "Reactions.Actors"}, {"Polls.Vote", "Polls.Voters", "Polls.Close"}} {
 		for _, method := range methods {
 			m := d.w.reg.ByName(method)
-			d.try(m.Feature)
+			d.useHints(m.Feature)
 			if method == methods[0] {
-				talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return t.last(d.trial.TextEntity) == 0 })
-				if len(talks) == 0 {
-					if d.choose(d.talks()) { // For the next time.
-						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.talk.ref.ID, Question: "where?", Options: []string{"here", "there"}})
+				convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return t.lastMarked(d.hints.TextEntity) == 0 })
+				if len(convs) == 0 {
+					if d.choose(d.conversations()) { // For the next time.
+						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.conv.ref.ID, Question: "where?", Options: []string{"here", "there"}})
 					}
 					break
 				}
-				d.talk = talks[d.w.rng.IntN(len(talks))]
+				d.conv = convs[d.w.rng.IntN(len(convs))]
 			}
-			d.marked = d.talk.last(d.trial.TextEntity)
+			d.marked = d.conv.lastMarked(d.hints.TextEntity)
 			req := m.New()
 			d.fill(req.ProtoReflect(), 0)
-			d.plan(cmp.Or(d.talk.said[d.marked].by, d.pick(people...)), method, req)
+			d.plan(cmp.Or(d.conv.messages[d.marked].by, d.pick(userIDs...)), method, req)
 		}
 	}
 }
 
-// together plans the actions that features declare for a crowd.
-func (d *driver) together(user string) {
+// planFeatureActions plans the actions that features declare for a crowd.
+func (d *driver) planFeatureActions(user string) {
 	for _, f := range d.features {
-		d.try(f.Name)
+		d.useHints(f.Name)
 		for _, method := range f.SimHints.Sequence {
-			if !slices.Contains(d.about(method), d.talk) {
+			if !slices.Contains(d.targetsFor(method), d.conv) {
 				continue
 			}
-			if d.trial.TextEntity != "" {
-				d.marked = d.talk.last(d.trial.TextEntity)
+			if d.hints.TextEntity != "" {
+				d.marked = d.conv.lastMarked(d.hints.TextEntity)
 			}
 			req := d.w.reg.ByName(method).New()
 			d.fill(req.ProtoReflect(), 0)
@@ -136,7 +138,7 @@ func (d *driver) together(user string) {
 
 // plan adds a call of a current or future member to the planned calls.
 func (d *driver) plan(user, method string, req proto.Message) {
-	d.planFor(d.talk.ref.Tenant, user, method, req)
+	d.planFor(d.conv.ref.Tenant, user, method, req)
 }
 
 func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message) {
@@ -149,8 +151,8 @@ func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message
 // pause plans that everything in progress ends. Otherwise a call usually overtakes one that asks another entity.
 func (d *driver) pause() { d.planned = append(d.planned, nil) }
 
-func (d *driver) shuffled() []string {
-	all := slices.Clone(people)
+func (d *driver) shuffledUsers() []string {
+	all := slices.Clone(userIDs)
 	d.w.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }

@@ -7,10 +7,10 @@ import (
 	"kith/actors/pb"
 )
 
-// guard plans calls with which a minor gets a guardian, who then decides and withdraws. Random
+// planGuardian plans calls with which a minor gets a guardian, who then decides and withdraws. Random
 // calls never combine their ages, a valid code and different devices. Both people do nothing
 // else.
-func (d *driver) guard() {
+func (d *driver) planGuardian() {
 	tenant, ok := d.w.core.Tenant("west") // Its profile requires guardians.
 	if !ok {
 		panic("sim: a tenant is missing")
@@ -21,13 +21,13 @@ func (d *driver) guard() {
 			d.planned = append(d.planned, c)
 		}
 	}
-	if code := d.w.check.code; code != "" {
-		d.w.check.code = ""
+	if code := d.w.check.guardianCode; code != "" {
+		d.w.check.guardianCode = ""
 		plan("fay", "tablet", "Guardians.Show", &pb.ShowGuardianCodeRequest{Code: code})
 		plan("fay", "tablet", "Guardians.Accept", &pb.AcceptGuardianRequest{Code: code, Purposes: []string{"contacts"}})
 		plan("eli", "watch", "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 		plan("fay", "tablet", "Guardians.Allow", &pb.AllowWardRequest{UserId: "eli"})
-		if d.one(2) {
+		if d.oneIn(2) {
 			plan("fay", "tablet", "Guardians.Withdraw", &pb.WithdrawGuardianRequest{UserId: "eli"})
 		}
 		return
@@ -37,10 +37,10 @@ func (d *driver) guard() {
 	plan("eli", "watch", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 	plan("fay", "tablet", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(40)})
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
-	if d.one(3) { // An adult poses as a minor to eli, and is found out.
+	if d.oneIn(3) { // An adult poses as a minor to eli, and is found out.
 		plan("max", "phone", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 		plan("eli", "watch", "Contacts.Save", &pb.SaveContactRequest{UserId: "max", FirstName: "Max"})
-		d.planned = append(d.planned, nil, d.own(entity.KeyCaller(tenant, "shop", ""), &pb.CorrectAgeRequest{UserId: "max", BirthDate: born(45)}))
+		d.planned = append(d.planned, nil, d.ownCall(entity.KeyCaller(tenant, "shop", ""), &pb.CorrectAgeRequest{UserId: "max", BirthDate: born(45)}))
 	}
 	plan("fay", "tablet", "Ages.Report", &pb.ReportAgeRequest{UserId: "eli", Reason: "They are younger"})
 }

@@ -7,17 +7,17 @@ import (
 	"kith/actors/pb"
 )
 
-// subscribe plans that a member registers one of a few tokens, which others may have, and the calls with which the gateway
+// planPushRegistration plans that a member registers one of a few tokens, which others may have, and the calls with which the gateway
 // then begins to notify them. No provider answers, so reminders follow.
-func (d *driver) subscribe() {
-	if !d.choose(d.talks()) {
+func (d *driver) planPushRegistration() {
+	if !d.choose(d.conversations()) {
 		return
 	}
-	members := slices.DeleteFunc(d.shuffled(), func(user string) bool { return !d.talk.present(user) })
+	members := slices.DeleteFunc(d.shuffledUsers(), func(user string) bool { return !d.conv.isMember(user) })
 	if len(members) == 0 {
 		return
 	}
-	t, id, last := d.talk.ref.Tenant, d.talk.ref.ID, d.talk.last("")
+	t, id, last := d.conv.ref.Tenant, d.conv.ref.ID, d.conv.lastMarked("")
 	who := entity.UserCaller(t, members[0], d.pick(devices...))
 	address := &pb.PushAddress{
 		Provider: pb.PushAddress_WEB_PUSH, Token: "https://push.example/" + d.pick("a", "b"), Auth: "BTBZMqHH6r4Tts7J_aSIgg",
@@ -27,27 +27,27 @@ func (d *driver) subscribe() {
 		&pb.ConnectDeviceRequest{IssuedAt: d.w.core.Now().Unix()},
 		&pb.GiveConsentRequest{Purpose: "push", Version: 1},
 		&pb.RegisterPushRequest{Address: address},
-		&pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Off: d.one(8), Language: d.pick("", "ru")}},
-		&pb.SetNotifyAllRequest{ConversationId: id, On: d.one(2)},
-		&pb.SetForegroundRequest{Foreground: d.one(2)},
-		&pb.EnqueuePushRequest{ConversationId: id, News: &pb.PushLogRange{Through: last, Deleted: d.one(2)}},
+		&pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Off: d.oneIn(8), Language: d.pick("", "ru")}},
+		&pb.SetNotifyAllRequest{ConversationId: id, On: d.oneIn(2)},
+		&pb.SetForegroundRequest{Foreground: d.oneIn(2)},
+		&pb.EnqueuePushRequest{ConversationId: id, News: &pb.PushLogRange{Through: last, Deleted: d.oneIn(2)}},
 		nil,
 		&pb.ComposePushRequest{DeviceId: who.Device},
 	} {
 		if req == nil {
 			d.pause()
 		} else {
-			d.planned = append(d.planned, d.own(who, req))
+			d.planned = append(d.planned, d.ownCall(who, req))
 		}
 	}
-	d.recall()
+	d.planRevokeMention()
 }
 
-// recall plans that the author of a message with a mention revokes it, in a large conversation.
-func (d *driver) recall() {
-	for _, t := range d.talks() {
-		if seq := t.last("mention"); t.large && seq != 0 && t.said[seq].by != "" {
-			d.planFor(t.ref.Tenant, t.said[seq].by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: t.ref.ID, Seq: seq})
+// planRevokeMention plans that the author of a message with a mention revokes it, in a large conversation.
+func (d *driver) planRevokeMention() {
+	for _, t := range d.conversations() {
+		if seq := t.lastMarked("mention"); t.large && seq != 0 && t.messages[seq].by != "" {
+			d.planFor(t.ref.Tenant, t.messages[seq].by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: t.ref.ID, Seq: seq})
 		}
 	}
 }

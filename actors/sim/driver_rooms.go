@@ -9,19 +9,19 @@ import (
 	"kith/actors/pb"
 )
 
-// Guests stands for the gateway: it has the ids of those who are in each room, in the order of their coming. Those under the
+// RoomOccupants stands for the gateway: it has the ids of those who are in each room, in the order of their coming. Those under the
 // zero Ref are in every room.
-type Guests map[entity.Ref][]string
+type RoomOccupants map[entity.Ref][]string
 
-func (g Guests) of(room entity.Ref) []string { return slices.Concat(g[entity.Ref{}], g[room]) }
+func (g RoomOccupants) of(room entity.Ref) []string { return slices.Concat(g[entity.Ref{}], g[room]) }
 
 // InRoom implements entity.RoomPresence.
-func (g Guests) InRoom(room entity.Ref, user uint64) bool {
+func (g RoomOccupants) InRoom(room entity.Ref, user uint64) bool {
 	return slices.ContainsFunc(g.of(room), func(id string) bool { return entity.UserNumber(room.Tenant, id) == user })
 }
 
 // Occupants implements entity.RoomPresence.
-func (g Guests) Occupants(room entity.Ref, after uint64, limit int) (page []entity.Occupant, count int) {
+func (g RoomOccupants) Occupants(room entity.Ref, after uint64, limit int) (page []entity.Occupant, count int) {
 	all := g.of(room)
 	for i, id := range all {
 		if ticket := uint64(i + 1); ticket > after && len(page) < limit {
@@ -31,23 +31,23 @@ func (g Guests) Occupants(room entity.Ref, after uint64, limit int) (page []enti
 	return page, len(all)
 }
 
-// roomers are in every room of a crash simulation. One person is not, so that they are refused.
-var roomers = Guests{{}: people[:len(people)-1]}
+// defaultOccupants are in every room of a crash simulation. One person is not, so that they are refused.
+var defaultOccupants = RoomOccupants{{}: userIDs[:len(userIDs)-1]}
 
-// host plans the life of a room. The oracle knows no rooms, for they have no log: so random calls do not find them.
-func (d *driver) host() {
+// planRoom plans the life of a room. The oracle knows no rooms, for they have no log: so random calls do not find them.
+func (d *driver) planRoom() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	cast := d.shuffled()
+	cast := d.shuffledUsers()
 	d.planFor(t, cast[0], "Rooms.Create", &pb.CreateRoomRequest{RequestId: d.text("request_id"), Name: "lobby"})
 	room := d.planned[len(d.planned)-1].To.ID
 	plan := func(who, method string) {
 		req := d.w.reg.ByName(method).New()
-		d.try("rooms")
+		d.useHints("rooms")
 		d.fill(req.ProtoReflect(), 0)
-		if set, ok := req.(*pb.SetRoomStatusRequest); ok && (set.Kind != pb.RoomStatus_MUTED || d.one(2)) {
+		if set, ok := req.(*pb.SetRoomStatusRequest); ok && (set.Kind != pb.RoomStatus_MUTED || d.oneIn(2)) {
 			set.Seconds = 0
 		}
 		if id := req.ProtoReflect().Descriptor().Fields().ByName("conversation_id"); id != nil {
@@ -64,7 +64,7 @@ func (d *driver) host() {
 		plan(d.pick(cast[:2]...), d.pick("Rooms.SetStatus", "Rooms.SetStatus", "Rooms.Change", "Rooms.Statuses", "Rooms.Own"))
 		plan(d.pick(cast...), d.pick("Rooms.Send", "Rooms.Send", "Rooms.AnswerOffer", "Rooms.People", "Rooms.Get", "Rooms.Attributes"))
 	}
-	if d.one(4) {
+	if d.oneIn(4) {
 		plan(cast[0], "Rooms.Dissolve")
 	}
 }

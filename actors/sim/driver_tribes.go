@@ -16,12 +16,12 @@ const maxTribes = 2
 // lookalikes are names that people would take for each other. The last one has Cyrillic letters.
 var lookalikes = []string{"Paddlers", "PADDLERS", "Paddl ers", "Padd1ers", "\u0420\u0430ddlers"}
 
-// found plans that somebody founds a tribe, which the others join, and sometimes that another one wants its name.
-func (d *driver) found() {
-	if len(d.about("Tribes.")) >= maxTribes {
+// planTribe plans that somebody founds a tribe, which the others join, and sometimes that another one wants its name.
+func (d *driver) planTribe() {
+	if len(d.targetsFor("Tribes.")) >= maxTribes {
 		return
 	}
-	d.talk = nil
+	d.conv = nil
 	founder := d.caller(false)
 	create := func(who entity.Caller) uint64 {
 		visibility := []pb.Conversation_Visibility{pb.Conversation_PUBLIC, pb.Conversation_PUBLIC, pb.Conversation_LISTED}[d.w.rng.IntN(3)]
@@ -29,29 +29,29 @@ func (d *driver) found() {
 		return d.planned[len(d.planned)-1].To.ID
 	}
 	id := create(founder)
-	if d.one(3) {
+	if d.oneIn(3) {
 		create(founder)
 	}
 	d.pause()
-	for _, user := range d.shuffled()[d.w.rng.IntN(2):] {
+	for _, user := range d.shuffledUsers()[d.w.rng.IntN(2):] {
 		d.planFor(founder.Tenant, user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 	}
 	d.pause()
 }
 
-// publish plans posts for every audience in a tribe or on a page, and the ties that these depend on.
-func (d *driver) publish() {
-	if !d.choose(d.about("Posts.")) {
+// planPosts plans posts for every audience in a tribe or on a page, and the ties that these depend on.
+func (d *driver) planPosts() {
+	if !d.choose(d.targetsFor("Posts.")) {
 		return
 	}
-	id, all := d.talk.ref.ID, d.shuffled()
-	if owner := d.talk.page.owner; owner != "" {
+	id, all := d.conv.ref.ID, d.shuffledUsers()
+	if owner := d.conv.page.owner; owner != "" {
 		all = append([]string{owner}, slices.DeleteFunc(all, func(user string) bool { return user == owner })...)
 	}
 	author, other := all[0], all[1]
 	d.plan(author, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 	d.plan(other, "Groups.Join", &pb.JoinRequest{ConversationId: id})
-	if !d.one(3) {
+	if !d.oneIn(3) {
 		d.plan(author, "Privacy.Unblock", &pb.UnblockRequest{UserId: other})
 		d.plan(other, "Privacy.Unblock", &pb.UnblockRequest{UserId: author})
 		d.plan(author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
@@ -78,25 +78,25 @@ func (d *driver) publish() {
 func (d *driver) readers(kind int, author string) *pb.Readers {
 	readers := &pb.Readers{Kind: pb.Readers_Kind(kind)}
 	if readers.Kind == pb.Readers_CHOSEN {
-		readers.UserIds = []string{d.pick(append([]string{author}, people...)...)}
+		readers.UserIds = []string{d.pick(append([]string{author}, userIDs...)...)}
 	}
 	return readers
 }
 
-// quarrel plans comments on a post, and then something that changes who may read them.
-func (d *driver) quarrel() {
+// planComments plans comments on a post, and then something that changes who may read them.
+func (d *driver) planComments() {
 	post := d.choosePost()
 	if post == 0 {
 		return
 	}
-	t, all := d.talk, d.shuffled()
+	t, all := d.conv, d.shuffledUsers()
 	id, thread := t.ref.ID, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, post)
 	const firstComment = 2 // The first event opens the thread.
-	d.plan(t.said[post].by, "Comments.Open", &pb.OpenThreadRequest{ConversationId: id, Seq: post})
+	d.plan(t.messages[post].by, "Comments.Open", &pb.OpenThreadRequest{ConversationId: id, Seq: post})
 	d.pause()
 	for _, user := range all[:3] {
 		comment := &pb.SendRequest{ConversationId: thread, Content: d.content()}
-		if d.one(3) {
+		if d.oneIn(3) {
 			comment.Reply = &pb.Reply{Seq: firstComment}
 		}
 		d.plan(user, "Messages.Send", comment)
@@ -118,7 +118,7 @@ func (d *driver) quarrel() {
 	case 1:
 		d.planOneOf(all[0], &pb.BlockRequest{UserId: all[1]}, &pb.LeaveRequest{ConversationId: id})
 	case 2:
-		d.planOneOf(t.said[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers(d.w.rng.IntN(len(pb.Readers_Kind_name)), all[0])}, &pb.RevokeRequest{ConversationId: id, Seq: post})
+		d.planOneOf(t.messages[post].by, &pb.ChangePostRequest{ConversationId: id, Seq: post, Readers: d.readers(d.w.rng.IntN(len(pb.Readers_Kind_name)), all[0])}, &pb.RevokeRequest{ConversationId: id, Seq: post})
 	default:
 		d.planOneOf(owner,
 			&pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_Visibility(1 + d.w.rng.IntN(3))},
@@ -127,90 +127,90 @@ func (d *driver) quarrel() {
 	}
 	d.plan(all[0], "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: d.content()})
 	d.pause()
-	d.peekAt(post, func(c *entity.Call) { d.planned = append(d.planned, c) })
+	d.probePostWith(post, func(c *entity.Call) { d.planned = append(d.planned, c) })
 }
 
-// judge plans that the owner of a tribe decides its cases.
-func (d *driver) judge() {
-	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.cases) == 0 })) {
+// planCaseDecisions plans that the owner of a tribe decides its cases.
+func (d *driver) planCaseDecisions() {
+	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.cases) == 0 })) {
 		return
 	}
-	for _, open := range d.talk.forum.cases {
-		d.plan(d.talk.owner(), "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.talk.ref.ID, CaseId: open, Remove: !d.one(4), Reason: "Be kind"})
+	for _, open := range d.conv.posts.cases {
+		d.plan(d.conv.owner(), "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.conv.ref.ID, CaseId: open, Remove: !d.oneIn(4), Reason: "Be kind"})
 	}
 }
 
-// rule plans what the owner of a tribe does, and a ban that crosses a join of one of its groups.
-func (d *driver) rule() {
-	if !d.choose(d.about("Tribes.")) {
+// planTribeAdmin plans what the owner of a tribe does, and a ban that crosses a join of one of its groups.
+func (d *driver) planTribeAdmin() {
+	if !d.choose(d.targetsFor("Tribes.")) {
 		return
 	}
-	t, other := d.talk, d.pick(people...)
+	t, other := d.conv, d.pick(userIDs...)
 	id, owner := t.ref.ID, t.owner()
 	d.planOneOf(owner, &pb.RestoreTribeRequest{ConversationId: id}, &pb.UnbanRequest{ConversationId: id, UserId: other})
 	d.plan(d.pick(owner, other), "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{RequestId: d.text("request_id"), TribeId: id, Name: "Trips"})
 	group := d.planned[len(d.planned)-1].To.ID
-	if d.one(2) {
+	if d.oneIn(2) {
 		d.pause()
 	}
-	d.plan(d.pick(people...), "Groups.Join", &pb.JoinRequest{ConversationId: group})
+	d.plan(d.pick(userIDs...), "Groups.Join", &pb.JoinRequest{ConversationId: group})
 	d.plan(other, "Groups.Join", &pb.JoinRequest{ConversationId: group})
 	d.planOneOf(owner,
 		&pb.RemoveRequest{ConversationId: id, UserId: other}, &pb.RemoveRequest{ConversationId: id, UserId: other},
-		&pb.RemoveTribeGroupRequest{ConversationId: id, GroupId: group, Dissolve: d.one(2)})
+		&pb.RemoveTribeGroupRequest{ConversationId: id, GroupId: group, Dissolve: d.oneIn(2)})
 	d.pause()
 }
 
 func (d *driver) planOneOf(user string, reqs ...proto.Message) {
-	t := d.talk.ref.Tenant
+	t := d.conv.ref.Tenant
 	d.planOwn(entity.UserCaller(t, user, d.pick(devices...)), reqs[d.w.rng.IntN(len(reqs))])
 }
 
 // choose makes the next calls be about one of some conversations that has members, if there is one.
-func (d *driver) choose(among []*talk) bool {
-	if among = slices.DeleteFunc(among, (*talk).empty); len(among) > 0 {
-		d.talk = among[d.w.rng.IntN(len(among))]
+func (d *driver) choose(among []*conversationModel) bool {
+	if among = slices.DeleteFunc(among, (*conversationModel).empty); len(among) > 0 {
+		d.conv = among[d.w.rng.IntN(len(among))]
 	}
 	return len(among) > 0
 }
 
 // choosePost is choose for a post, mostly of a tribe. It returns its seq, or 0.
 func (d *driver) choosePost() uint64 {
-	if !d.choose(slices.DeleteFunc(d.about(d.pick("Tribes.", "Tribes.", "Posts.")), func(t *talk) bool { return t.last("") == 0 })) {
+	if !d.choose(slices.DeleteFunc(d.targetsFor(d.pick("Tribes.", "Tribes.", "Posts.")), func(t *conversationModel) bool { return t.lastMarked("") == 0 })) {
 		return 0
 	}
-	seqs := slices.DeleteFunc(slices.Sorted(maps.Keys(d.talk.said)), func(seq uint64) bool { return !d.talk.stands(seq) })
+	seqs := slices.DeleteFunc(slices.Sorted(maps.Keys(d.conv.messages)), func(seq uint64) bool { return !d.conv.exists(seq) })
 	return seqs[d.w.rng.IntN(len(seqs))]
 }
 
-func (t *talk) owner() string {
-	return people[max(0, slices.IndexFunc(people, func(user string) bool { return t.roles[user] == pb.Role_OWNER }))]
+func (t *conversationModel) owner() string {
+	return userIDs[max(0, slices.IndexFunc(userIDs, func(user string) bool { return t.roles[user] == pb.Role_OWNER }))]
 }
 
-// peek lets everybody try to read a post and its comments, by every method.
-func (d *driver) peek() {
+// probePost lets everybody try to read a post and its comments, by every method.
+func (d *driver) probePost() {
 	if post := d.choosePost(); post != 0 {
-		d.peekAt(post, d.w.check.submit)
-		for _, user := range d.shuffled()[:2] {
-			d.planOwn(d.talk.as(user), &pb.ViewPostsRequest{ConversationId: d.talk.ref.ID, Seqs: []uint64{post}})
+		d.probePostWith(post, d.w.check.submit)
+		for _, user := range d.shuffledUsers()[:2] {
+			d.planOwn(d.conv.callerFor(user), &pb.ViewPostsRequest{ConversationId: d.conv.ref.ID, Seqs: []uint64{post}})
 		}
 	}
 }
 
-// peekAt makes one kind of query for everybody.
-func (d *driver) peekAt(post uint64, do func(*entity.Call)) {
-	reqs := d.talk.queries(post)
+// probePostWith makes one kind of query for everybody.
+func (d *driver) probePostWith(post uint64, do func(*entity.Call)) {
+	reqs := d.conv.queries(post)
 	req := reqs[d.w.rng.IntN(len(reqs))]
-	for _, user := range people {
-		do(d.own(d.talk.as(user), req))
+	for _, user := range userIDs {
+		do(d.ownCall(d.conv.callerFor(user), req))
 	}
 }
 
-func (t *talk) as(user string) entity.Caller {
+func (t *conversationModel) callerFor(user string) entity.Caller {
 	return entity.UserCaller(t.ref.Tenant, user, devices[0])
 }
 
-func (t *talk) queries(post uint64) []proto.Message {
+func (t *conversationModel) queries(post uint64) []proto.Message {
 	id := t.ref.ID
 	return []proto.Message{
 		&pb.GetPostRequest{ConversationId: id, Seq: post},
@@ -227,15 +227,15 @@ func (d *driver) compareTribes() {
 	w, named := d.w, map[entity.Tenant]bool{}
 	all := slices.SortedFunc(maps.Values(w.check.oracle.conversations), byRef)
 	for _, t := range all {
-		switch above := t.forum.under; {
-		case t.forum.tribe && t.dissolved == 0 && t.forum.visibility != pb.Conversation_HIDDEN && slices.Contains(lookalikes, t.forum.name):
+		switch above := t.posts.parent; {
+		case t.posts.tribe && t.dissolved == 0 && t.posts.visibility != pb.Conversation_HIDDEN && slices.Contains(lookalikes, t.posts.name):
 			if named[t.ref.Tenant] {
 				w.fail("%s has a name that looks like that of another tribe", t.ref)
 			}
 			named[t.ref.Tenant] = true
-		case (t.forum.tribe && t.dissolved != 0 || t.forum.post != 0 && !above.stands(t.forum.post)) && len(t.said) > 0:
+		case (t.posts.tribe && t.dissolved != 0 || t.posts.post != 0 && !above.exists(t.posts.post)) && len(t.messages) > 0:
 			w.fail("%s still has messages, although its tribe or its post is gone", t.ref)
-		case above != nil && slices.ContainsFunc(people, func(user string) bool { return t.present(user) && !above.present(user) }):
+		case above != nil && slices.ContainsFunc(userIDs, func(user string) bool { return t.isMember(user) && !above.isMember(user) }):
 			w.fail("%s has a member who is not in its tribe %s", t.ref, above.ref)
 		}
 		if t.compareSeats(); t.hasPosts() {
@@ -244,40 +244,40 @@ func (d *driver) compareTribes() {
 	}
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
-		for _, user := range people {
+		for _, user := range userIDs {
 			me := entity.UserCaller(tenant, user, "")
 			d.compareOwnTribes(all, me)
-			d.browse(me)
+			d.readFeedAndDiscovery(me)
 		}
 	}
 }
 
-func (d *driver) readPosts(t *talk) {
+func (d *driver) readPosts(t *conversationModel) {
 	const aboutPost = 3 // The other queries are the same for all posts.
-	for i, post := range slices.Sorted(maps.Keys(t.said)) {
+	for i, post := range slices.Sorted(maps.Keys(t.messages)) {
 		reqs := t.queries(post)
 		if i > 0 {
 			reqs = reqs[:aboutPost]
 		}
 		for _, req := range reqs {
-			for _, user := range people {
-				c := d.own(t.as(user), req)
-				out := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To))
-				d.w.check.oracle.answer(c, entity.Result{Reply: out.Reply, Err: out.Err})
+			for _, user := range userIDs {
+				c := d.ownCall(t.callerFor(user), req)
+				out := d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To))
+				d.w.check.oracle.checkQueryReply(c, entity.Result{Reply: out.Reply, Err: out.Err})
 			}
 		}
 	}
 }
 
-func (d *driver) compareOwnTribes(all []*talk, me entity.Caller) {
+func (d *driver) compareOwnTribes(all []*conversationModel, me entity.Caller) {
 	var got, want []uint64
 	for _, t := range all {
-		if t.forum.tribe && t.ref.Tenant == me.Tenant && t.present(me.User) {
+		if t.posts.tribe && t.ref.Tenant == me.Tenant && t.isMember(me.User) {
 			want = append(want, t.ref.ID)
 		}
 	}
-	c := d.own(me, &pb.ListTribesRequest{})
-	reply, _ := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply.(*pb.ListTribesResponse)
+	c := d.ownCall(me, &pb.ListTribesRequest{})
+	reply, _ := d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To)).Reply.(*pb.ListTribesResponse)
 	for _, card := range reply.GetTribes() {
 		got = append(got, card.ConversationId)
 	}
@@ -286,16 +286,16 @@ func (d *driver) compareOwnTribes(all []*talk, me entity.Caller) {
 	}
 }
 
-// confideReports makes somebody report others with the canary, and others report the last that they have posted.
-func (d *driver) confideReports(who entity.Caller, messages bool) {
-	for _, t := range d.about("Tribes.") {
+// writeCanaryReports makes somebody report others with the canary, and others report the last that they have posted.
+func (d *driver) writeCanaryReports(who entity.Caller, messages bool) {
+	for _, t := range d.targetsFor("Tribes.") {
 		if t.ref.Tenant != who.Tenant {
 			continue
 		}
-		for _, other := range people {
+		for _, other := range userIDs {
 			d.submit(who, "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, UserId: other, Reason: pb.CaseReport_OTHER, Text: canary})
 			if messages {
-				d.submit(t.as(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.CaseReport_OTHER})
+				d.submit(t.callerFor(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.CaseReport_OTHER})
 			}
 		}
 	}

@@ -13,27 +13,27 @@ import (
 // Nothing may contain it after they were erased.
 const canary = "a canary"
 
-// erase ends a simulation: people are erased while everybody, also they themselves, goes on writing,
+// runErasures ends a simulation: people are erased while everybody, also they themselves, goes on writing,
 // and while tells are late, the power fails and clocks jump. The oracle knows people by their ids, so
 // it does not follow this. Only what is left of them counts, also after a backup from any of these
 // moments has been restored.
-func (d *driver) erase(steps int) {
+func (d *driver) runErasures(steps int) {
 	w := d.w
-	w.check.blind = true
+	w.check.oracleOff = true
 	var all []entity.Caller
 	var growing []*pb.WriteAnswerRequest
 	for _, name := range []string{"east", "west"} {
 		t, _ := w.core.Tenant(name)
-		user := d.pick(people...)
+		user := d.pick(userIDs...)
 		who := entity.UserCaller(t, user, devices[0])
 		messages := policy.KeyOf("account_delete_messages").Value(w.policies[name]).(bool)
-		d.confide(who, messages)
-		d.confideReports(who, messages)
-		d.confideMeetups(who)
-		d.confideFile(who)
-		all, growing = append(all, who), append(growing, d.confideQuestions(who))
+		d.writeCanary(who, messages)
+		d.writeCanaryReports(who, messages)
+		d.writeCanaryMeetups(who)
+		d.writeCanaryFile(who)
+		all, growing = append(all, who), append(growing, d.writeCanaryQuestions(who))
 	}
-	suspended := d.signer(signers[0]) // Their address is barred when they go.
+	suspended := d.signInCaller(signInUsers[0]) // Their address is barred when they go.
 	d.submit(suspended, "Users.Suspend", &pb.SuspendUserRequest{UserId: suspended.User, Reason: "spam"})
 	all = append(all, suspended)
 	var copied *backup
@@ -48,7 +48,7 @@ func (d *driver) erase(steps int) {
 			}
 		}
 		if n := w.rng.IntN(100); n < len(growing) {
-			d.writeOn(all[n].Tenant, growing[n])
+			d.writeNextChunk(all[n].Tenant, growing[n])
 		}
 		if err := d.step(); err != nil {
 			w.fail("while people are erased: %w", err)
@@ -56,11 +56,11 @@ func (d *driver) erase(steps int) {
 	}
 	w.settle()
 	w.now = w.real
-	w.accept()
+	w.acceptClock()
 	for _, who := range all { // They may have kept the account, or the power cut has lost their call.
 		d.submit(who, "Accounts.Erase", &pb.EraseAccountRequest{})
 	}
-	d.findNothing()
+	d.checkErased()
 	if d.compareFiles(); w.failure != nil {
 		return
 	}
@@ -68,16 +68,16 @@ func (d *driver) erase(steps int) {
 		w.fail("%w", err)
 		return
 	}
-	d.findNothing()
+	d.checkErased()
 }
 
-// findNothing waits until all erasures have ended, and then searches for what is left.
-func (d *driver) findNothing() {
+// checkErased waits until all erasures have ended, and then searches for what is left.
+func (d *driver) checkErased() {
 	w := d.w
 	for range 3 {
 		w.settle()
 		w.sweep()
-		w.pass(time.Minute)
+		w.advance(time.Minute)
 	}
 	w.settle()
 	if w.failure == nil {
@@ -86,9 +86,9 @@ func (d *driver) findNothing() {
 	}
 }
 
-// confide makes somebody write the canary everywhere. Their messages only matter if they are deleted,
+// writeCanary makes somebody write the canary everywhere. Their messages only matter if they are deleted,
 // and nobody knows who wrote a post that is not signed.
-func (d *driver) confide(who entity.Caller, messages bool) {
+func (d *driver) writeCanary(who entity.Caller, messages bool) {
 	text := pb.TextContent(canary)
 	name := canary
 	d.submit(who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: canary, IssuedAt: d.w.core.Now().Unix(), PhoneNumber: firstNumber})
@@ -96,18 +96,18 @@ func (d *driver) confide(who entity.Caller, messages bool) {
 	d.submit(who, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &name})
 	d.submit(who, "Accessories.Pair", &pb.PairAccessoryRequest{Fingerprint: []byte(canary + canary), Name: canary})
 	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
-	d.submit(who, "Encounters.Report", &pb.ReportMeetingsRequest{Part: d.partNow(), Words: [][]byte{[]byte(canary + canary)}})
+	d.submit(who, "Encounters.Report", &pb.ReportMeetingsRequest{Part: d.currentDayPart(), Words: [][]byte{[]byte(canary + canary)}})
 	d.submit(who, "Consents.Give", &pb.GiveConsentRequest{Purpose: "translation", Version: 1})
 	d.submit(who, "Translations.Spend", &pb.SpendTranslationRequest{Amount: 100})
-	for _, other := range people {
+	for _, other := range userIDs {
 		d.submit(who, "Contacts.Save", &pb.SaveContactRequest{UserId: other, FirstName: canary})
 		them := entity.UserCaller(who.Tenant, other, who.Device)
 		d.submit(them, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: canary})
 		d.submit(who, "Friends.SendRequest", &pb.SendFriendRequest{UserId: other, Text: canary})
 		d.submit(who, "Directs.Open", &pb.OpenDirectRequest{UserId: other})
 	}
-	for _, t := range d.talks() {
-		if id := t.ref.ID; t.ref.Tenant == who.Tenant && t.present(who.User) {
+	for _, t := range d.conversations() {
+		if id := t.ref.ID; t.ref.Tenant == who.Tenant && t.isMember(who.User) {
 			d.submit(who, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: id, Text: canary})
 			if messages && !t.channel {
 				at := d.w.core.Now().Add(24 * time.Hour).UnixMilli()

@@ -5,8 +5,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxFilled limits the nesting of messages, because some messages are trees.
-const maxFilled = 4
+// maxFillDepth limits the nesting of messages, because some messages are trees.
+const maxFillDepth = 4
 
 // Fill sets every field of a message to a different value.
 func Fill(m proto.Message) {
@@ -47,7 +47,7 @@ func fill(m protoreflect.Message, next *uint64, depth int) {
 	for i := range m.Descriptor().Fields().Len() {
 		f := m.Descriptor().Fields().Get(i)
 		switch {
-		case f.Message() != nil && depth == maxFilled:
+		case f.Message() != nil && depth == maxFillDepth:
 		case f.IsList():
 			list := m.Mutable(f).List()
 			for range 2 {

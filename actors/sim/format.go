@@ -54,10 +54,10 @@ func (p *printer) outcome(out entity.Outcome) {
 		p.reply(out)
 	}
 	for _, e := range out.Events {
-		p.line("event %s/%d %s%s%s%s", p.ref(e.Ref), e.Seq, e.Type.Name, p.by(e.By), p.fields(e.Body), p.hearers(e))
+		p.line("event %s/%d %s%s%s%s", p.ref(e.Ref), e.Seq, e.Type.Name, p.by(e.By), p.fields(e.Body), p.recipients(e))
 	}
 	for _, e := range out.Signals {
-		p.line("signal %s %s%s%s%s", p.ref(e.Ref), e.Type.Name, p.by(e.By), p.fields(e.Body), p.hearers(e))
+		p.line("signal %s %s%s%s%s", p.ref(e.Ref), e.Type.Name, p.by(e.By), p.fields(e.Body), p.recipients(e))
 	}
 	for _, t := range out.Tells {
 		p.tell(t)
@@ -75,8 +75,8 @@ func (p *printer) asks(questions []*entity.PendingAsk) {
 	}
 }
 
-// told prints the outcome of a command that nobody waits for, indented.
-func (p *printer) told(out entity.Outcome) {
+// tellOutcome prints the outcome of a command that nobody waits for, indented.
+func (p *printer) tellOutcome(out entity.Outcome) {
 	if out.Reply != nil && proto.Size(out.Reply) == 0 {
 		out.Reply = nil
 	}
@@ -125,12 +125,12 @@ func (p *printer) item(fd protoreflect.FieldDescriptor, m proto.Message) string 
 	if !ok {
 		return string(fd.Name()) + p.fields(m)
 	}
-	name, body := openEvent(e)
+	name, body := decodeEvent(e)
 	return strconv.FormatUint(e.Seq, 10) + " " + name + p.by(e.By) + p.at("at", e.At) + p.fields(body)
 }
 
-// openEvent decodes an event in a reply.
-func openEvent(e *pb.Event) (name string, body proto.Message) {
+// decodeEvent decodes an event in a reply.
+func decodeEvent(e *pb.Event) (name string, body proto.Message) {
 	mt := eventTypes()[e.Type]
 	if mt == nil {
 		return fmt.Sprintf("event type %d", e.Type), nil
@@ -161,8 +161,8 @@ func (p *printer) by(user string) string {
 	return " by:" + user
 }
 
-// hearers prints the recipients of an event, and those of them for whom it is the last one.
-func (p *printer) hearers(e *entity.Event) string {
+// recipients prints the recipients of an event, and those of them for whom it is the last one.
+func (p *printer) recipients(e *entity.Event) string {
 	if e.Audience == nil {
 		return ""
 	}

@@ -15,12 +15,12 @@ import (
 // about members also from durable rows. It shares no code with the features.
 type oracle struct {
 	w             *world
-	conversations map[entity.Ref]*talk
+	conversations map[entity.Ref]*conversationModel
 	logs          map[entity.Ref]uint64 // last durable seq of every log
 
 	devices   map[entity.Caller]*device
 	dialogs   map[entity.Ref]map[uint64]int // by user: how often they have joined each conversation; negative: they have left it
-	resharing map[sharer]bool
+	resharing map[tenantUser]bool
 	blocked   map[entity.Ref]map[string]bool // by the user who has blocked somebody, and by the id of the other
 
 	friends map[entity.Ref]map[string]bool // likewise
@@ -29,91 +29,91 @@ type oracle struct {
 	readable   map[string]bool // the result of words after readableAt commits
 	readableAt int
 
-	deeds     map[deed]bool
-	hidden    map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
-	unmatched map[entity.Ref]bool // users who have turned matching by interests off
+	encounterActions map[encounterAction]bool
+	hidden           map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
+	unmatched        map[entity.Ref]bool // users who have turned matching by interests off
 
-	admitted []admission // questions whose record is not complete
+	openUsage []usageRecord // questions whose record is not complete
 }
 
-// A talk is what the oracle knows about one conversation.
-type talk struct {
-	oracle  *oracle
-	ref     entity.Ref
-	group   bool
-	hidden  bool                  // new members do not see earlier messages
-	members map[string][]interval // by user id
-	said    map[uint64]*saying    // messages, by seq
-	gone    map[uint64]bool       // messages that have expired
-	changes map[uint64]uint64     // edits: the seq of the message, by the seq of the edit
-	deleted map[string]map[uint64]bool
+// A conversationModel is what the oracle knows about one conversation.
+type conversationModel struct {
+	oracle        *oracle
+	ref           entity.Ref
+	group         bool
+	historyHidden bool                     // new members do not see earlier messages
+	members       map[string][]interval    // by user id
+	messages      map[uint64]*messageModel // messages, by seq
+	expired       map[uint64]bool          // messages that have expired
+	edits         map[uint64]uint64        // edits: the seq of the message, by the seq of the edit
+	deleted       map[string]map[uint64]bool
 
-	channel   bool
-	large     bool
-	dissolved uint64             // the seq of the event; 0: it was not dissolved
-	roles     map[string]pb.Role // by user id
-	watching  map[string]bool    // subscribers to the log, by user id
-	banned    map[string]bool    // users whom an admin has removed, by user id
+	channel     bool
+	large       bool
+	dissolved   uint64             // the seq of the event; 0: it was not dissolved
+	roles       map[string]pb.Role // by user id
+	subscribers map[string]bool    // subscribers to the log, by user id
+	banned      map[string]bool    // users whom an admin has removed, by user id
 
 	since  map[string]uint64 // the end of the log when somebody joined without an event, by user id
 	viewed map[string]uint64 // the last post that somebody has viewed, by user id
 	views  map[uint64]uint32 // by seq
 
-	read    map[string]uint64 // the last message that somebody has read, by user id
-	came    map[string]uint64 // the end of the log when they joined, by user id
-	numbers map[string]uint32 // of members
-	hides   map[string]int    // how often they have deleted messages for themselves
+	read         map[string]uint64 // the last message that somebody has read, by user id
+	joinedAt     map[string]uint64 // the end of the log when they joined, by user id
+	numbers      map[string]uint32 // of members
+	deleteCounts map[string]int    // how often they have deleted messages for themselves
 
-	thoughts map[uint64]map[string]thought // reactions to messages, by seq and user id
-	pins     map[uint64]uint64             // the seq of the event that pinned a message, by the message's seq
-	copies   map[uint64]original           // the originals of forwarded messages, by the copy's seq
+	reactions map[uint64]map[string]reaction // reactions to messages, by seq and user id
+	pins      map[uint64]uint64              // the seq of the event that pinned a message, by the message's seq
+	copies    map[uint64]forwardSource       // the originals of forwarded messages, by the copy's seq
 
-	trails    map[uint64]*trail    // live locations, by seq
-	questions map[uint64]*question // to the assistant, by seq
+	liveLocations map[uint64]*liveLocation // live locations, by seq
+	questions     map[uint64]*question     // to the assistant, by seq
 
-	law   law
-	later later
-	pair  pair
-	page  page
-	forum forum
+	rights rightsModel
+	timers timersModel
+	direct directModel
+	page   pageModel
+	posts  postsModel
 
-	privacy privacy
+	privacy privacyModel
 }
 
 type interval struct{ from, through uint64 } // through is 0 for current members
 
-type saying struct {
-	content *pb.Content // nil: revoked
-	by      string      // user id; empty: the event has no author
-	edited  uint64      // the seq of the last edit
-	heeding []string    // the users whom it can mention
-	replyTo uint64      // the seq of the message that it answers
-	answers string      // the author of that, if the answer counts as a mention of them
-	letGo   bool        // everybody has deleted it for themselves
+type messageModel struct {
+	content       *pb.Content // nil: revoked
+	by            string      // user id; empty: the event has no author
+	edited        uint64      // the seq of the last edit
+	mentionable   []string    // the users whom it can mention
+	replyTo       uint64      // the seq of the message that it answers
+	replyToAuthor string      // the author of that, if the answer counts as a mention of them
+	deletedByAll  bool        // everybody has deleted it for themselves
 }
 
 func newOracle(w *world) *oracle {
 	return &oracle{
-		hidden: map[entity.Ref]bool{}, deeds: map[deed]bool{}, unmatched: map[entity.Ref]bool{},
-		w: w, conversations: map[entity.Ref]*talk{}, logs: map[entity.Ref]uint64{},
-		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[sharer]bool{},
+		hidden: map[entity.Ref]bool{}, encounterActions: map[encounterAction]bool{}, unmatched: map[entity.Ref]bool{},
+		w: w, conversations: map[entity.Ref]*conversationModel{}, logs: map[entity.Ref]uint64{},
+		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[tenantUser]bool{},
 		blocked: map[entity.Ref]map[string]bool{}, friends: map[entity.Ref]map[string]bool{}, minors: map[entity.Ref]bool{},
 	}
 }
 
-func (o *oracle) talk(ref entity.Ref) *talk {
+func (o *oracle) conversation(ref entity.Ref) *conversationModel {
 	t := o.conversations[ref]
 	if t == nil {
-		t = &talk{
-			oracle: o, forum: newForum(),
-			ref: ref, members: map[string][]interval{}, said: map[uint64]*saying{}, gone: map[uint64]bool{},
-			changes: map[uint64]uint64{}, deleted: map[string]map[uint64]bool{},
-			roles: map[string]pb.Role{}, watching: map[string]bool{}, banned: map[string]bool{},
+		t = &conversationModel{
+			oracle: o, posts: newPostsModel(),
+			ref: ref, members: map[string][]interval{}, messages: map[uint64]*messageModel{}, expired: map[uint64]bool{},
+			edits: map[uint64]uint64{}, deleted: map[string]map[uint64]bool{},
+			roles: map[string]pb.Role{}, subscribers: map[string]bool{}, banned: map[string]bool{},
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
-			read: map[string]uint64{}, came: map[string]uint64{}, numbers: map[string]uint32{}, hides: map[string]int{},
-			thoughts: map[uint64]map[string]thought{}, pins: map[uint64]uint64{}, copies: map[uint64]original{},
+			read: map[string]uint64{}, joinedAt: map[string]uint64{}, numbers: map[string]uint32{}, deleteCounts: map[string]int{},
+			reactions: map[uint64]map[string]reaction{}, pins: map[uint64]uint64{}, copies: map[uint64]forwardSource{},
 			questions: map[uint64]*question{},
-			law:       newLaw(), later: newLater(), pair: newPair(), page: newPage(), privacy: newPrivacy(), trails: map[uint64]*trail{},
+			rights:    newRightsModel(), timers: newTimersModel(), direct: newDirectModel(), page: newPageModel(), privacy: newPrivacyModel(), liveLocations: map[uint64]*liveLocation{},
 		}
 		o.conversations[ref] = t
 	}
@@ -129,45 +129,45 @@ func (o *oracle) heads() map[entity.Ref]uint64 {
 	return all
 }
 
-// event returns a function that learns from an event once it is durable.
-func (o *oracle) event(e *entity.Event) func() {
+// observeEvent returns a function that learns from an event once it is durable.
+func (o *oracle) observeEvent(e *entity.Event) func() {
 	body := proto.Clone(e.Body) // The body at the time of the event, because e.Body may change later.
 	return func() {
 		o.logs[e.Ref] = e.Seq
 		if e.Ref.Kind != pb.Kind_CONVERSATION {
-			o.own(e.Ref, body)
+			o.recordUserEvent(e.Ref, body)
 			return
 		}
-		t := o.talk(e.Ref)
+		t := o.conversation(e.Ref)
 		large := t.large
-		o.keeping(t, e, body)
-		o.learn(t, e, body)
-		o.consulted(t, e, body)
-		o.aired(t, e, body)
-		o.heard(t, e, large && !becameLarge(e))
+		o.recordRetention(t, e, body)
+		o.recordEvent(t, e, body)
+		o.recordAssistantEvent(t, e, body)
+		o.recordPostEvent(t, e, body)
+		o.checkRecipients(t, e, large && !becameLarge(e))
 		if o.resize(t); t.large && !large {
 			o.w.fail("%s: event %d (%s) makes the conversation large, so it must not be in the log", e.Ref, e.Seq, e.Type.Name)
 		}
 		if edited, ok := body.(*pb.MessageEdited); ok && edited.Message != nil {
-			o.live(t, e.Seq, edited)
+			o.checkLiveEdit(t, e.Seq, edited)
 		}
 	}
 }
 
-// live checks the body of an edit as its recipients receive it.
-func (o *oracle) live(t *talk, seq uint64, edited *pb.MessageEdited) {
+// checkLiveEdit checks the body of an edit as its recipients receive it.
+func (o *oracle) checkLiveEdit(t *conversationModel, seq uint64, edited *pb.MessageEdited) {
 	for user := range t.members {
-		if t.present(user) && !t.may(user, edited.Seq) {
+		if t.isMember(user) && !t.mayRead(user, edited.Seq) {
 			o.w.fail("%s: event %d tells %s the content of message %d, which they may not read", t.ref, seq, user, edited.Seq)
 		}
 	}
-	if said := t.said[edited.Seq]; !proto.Equal(edited.Message.Content, said.content) {
+	if said := t.messages[edited.Seq]; !proto.Equal(edited.Message.Content, said.content) {
 		o.w.fail("%s: event %d has the wrong content of message %d: %v, want %v", t.ref, seq, edited.Seq, edited.Message.Content, said.content)
 	}
 }
 
-// learn applies an event.
-func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
+// recordEvent applies an event.
+func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.GroupCreated, *pb.TribeFounded:
 		t.group = true
@@ -177,12 +177,12 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 		t.join(b.UserId, e.Seq)
 		t.roles[b.UserId] = pb.Role_OWNER
 	case *pb.GroupChanged:
-		t.hidden = b.HistoryHidden
+		t.historyHidden = b.HistoryHidden
 	case *pb.MemberJoined:
-		o.returned(t, t.mayBan(e.By), b.UserId)
+		o.checkNotBanned(t, t.mayBan(e.By), b.UserId)
 		t.join(b.UserId, e.Seq)
 	case *pb.MembersJoined:
-		o.returned(t, false, b.UserIds...)
+		o.checkNotBanned(t, false, b.UserIds...)
 		for _, user := range b.UserIds {
 			t.join(user, e.Seq)
 		}
@@ -191,47 +191,47 @@ func (o *oracle) learn(t *talk, e *entity.Event, body proto.Message) {
 			t.leave(user, e.Seq)
 		}
 	case *pb.ProtectionChanged:
-		o.protects(t, e.By, e.Seq, b)
+		o.recordProtection(t, e.By, e.Seq, b)
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
 	case *pb.MessageSent:
-		t.said[e.Seq] = &saying{content: b.Content, by: e.By, replyTo: b.ReplyTo}
-		t.hasRead(e.By, e.Seq)
-		t.answers(e.By)
+		t.messages[e.Seq] = &messageModel{content: b.Content, by: e.By, replyTo: b.ReplyTo}
+		t.markRead(e.By, e.Seq)
+		t.recordParticipation(e.By)
 	case *pb.MessageEdited:
-		t.changes[e.Seq], t.said[b.Seq].edited = b.Seq, e.Seq // The new content was learned from the call.
+		t.edits[e.Seq], t.messages[b.Seq].edited = b.Seq, e.Seq // The new content was learned from the call.
 	case *pb.MessageRevoked:
-		t.said[b.Seq].content = nil
+		t.messages[b.Seq].content = nil
 	case *pb.MessagesExpired:
-		if kept := t.pair.clearing; kept != nil {
+		if kept := t.direct.clearing; kept != nil {
 			for b.From = max(b.From, *kept+1); *kept < b.Through; *kept++ {
-				t.gone[*kept+1] = true // Not only the messages.
+				t.expired[*kept+1] = true // Not only the messages.
 			}
-			t.pair.clearing = nil
+			t.direct.clearing = nil
 		}
 		t.expire(b.From, b.Through)
 	}
 }
 
-func (t *talk) join(user string, seq uint64) {
+func (t *conversationModel) join(user string, seq uint64) {
 	from := seq
-	if !t.hidden {
+	if !t.historyHidden {
 		from = 1
 	}
 	t.members[user] = append(t.members[user], interval{from: from})
-	t.came[user] = seq - 1
-	t.hasRead(user, seq-1)
+	t.joinedAt[user] = seq - 1
+	t.markRead(user, seq-1)
 }
 
-func (t *talk) leave(user string, seq uint64) {
+func (t *conversationModel) leave(user string, seq uint64) {
 	all := t.members[user]
 	all[len(all)-1].through = seq
-	t.law.lapse(user)
+	t.rights.dropGrants(user)
 }
 
 // audience returns the numbers of those who are members at the time of an event or leave with
 // it.
-func (t *talk) audience(seq uint64) []uint64 {
+func (t *conversationModel) audience(seq uint64) []uint64 {
 	var all []uint64
 	for user, in := range t.members {
 		if last := in[len(in)-1]; last.through == 0 || last.through == seq {
@@ -242,21 +242,21 @@ func (t *talk) audience(seq uint64) []uint64 {
 	return all
 }
 
-// present reports whether the user is a current member of the conversation.
-func (t *talk) present(user string) bool {
+// isMember reports whether the user is a current member of the conversation.
+func (t *conversationModel) isMember(user string) bool {
 	in := t.members[user]
 	return len(in) > 0 && in[len(in)-1].through == 0
 }
 
-// may reports whether the user may read an event.
-func (t *talk) may(user string, seq uint64) bool {
-	return !t.deleted[user][seq] && t.within(user, seq) && !t.withholds(user, seq)
+// mayRead reports whether the user may read an event.
+func (t *conversationModel) mayRead(user string, seq uint64) bool {
+	return !t.deleted[user][seq] && t.inReadableRange(user, seq) && !t.withholds(user, seq)
 }
 
-// within is like may, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
-func (t *talk) within(user string, seq uint64) bool {
-	if t.forum.post != 0 {
-		return t.admits(user) || seq <= t.forum.wrote[user]
+// inReadableRange is like may, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
+func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
+	if t.posts.post != 0 {
+		return t.mayReadThread(user) || seq <= t.posts.wrote[user]
 	}
 	for _, in := range t.members[user] {
 		if seq >= in.from && (in.through == 0 || seq <= in.through) {
@@ -266,8 +266,8 @@ func (t *talk) within(user string, seq uint64) bool {
 	return false
 }
 
-// last returns the last seq that the user may read.
-func (o *oracle) last(t *talk, user string) uint64 {
+// lastReadable returns the last seq that the user may read.
+func (o *oracle) lastReadable(t *conversationModel, user string) uint64 {
 	for _, in := range slices.Backward(t.members[user]) {
 		switch {
 		case in.from > o.logs[t.ref] || in.through != 0 && in.through < in.from: // There were no events while they were there.
@@ -280,53 +280,53 @@ func (o *oracle) last(t *talk, user string) uint64 {
 	return 0
 }
 
-// call returns a function that learns from a command once it is durable. It learns only what
+// observeCall returns a function that learns from a command once it is durable. It learns only what
 // no event of the log contains.
-func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
+func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 	switch req := c.Req.(type) {
 	case *pb.ReactRequest:
-		return func() { o.talk(c.To).thinks(c.Caller.User, req, reply.(*pb.ReactResponse).Seq) }
+		return func() { o.conversation(c.To).recordReaction(c.Caller.User, req, reply.(*pb.ReactResponse).Seq) }
 	case *pb.ShowNearbyRequest, *pb.MoveNearbyRequest, *pb.HideNearbyRequest:
-		return func() { o.strolled(c, reply) }
+		return func() { o.recordNearbyCall(c, reply) }
 	case *pb.ReportMeetingsRequest, *pb.WaveRequest:
-		return func() { o.crossed(c) }
+		return func() { o.recordEncounterCall(c) }
 	case *pb.PauseInterestsRequest:
 		return func() { o.unmatched[c.To] = req.Paused }
 	case *pb.StartLiveRequest, *pb.StopLiveRequest:
-		return func() { o.talk(c.To).trailed(c, reply) }
+		return func() { o.conversation(c.To).recordLiveCall(c, reply) }
 	case *pb.AdmitQuestionRequest, *pb.BeginAnswerRequest, *pb.WriteAnswerRequest:
-		return func() { o.assisted(c, reply) }
+		return func() { o.recordAssistantCall(c, reply) }
 	case *pb.PinRequest:
-		return func() { o.talk(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
+		return func() { o.conversation(c.To).pin(req.Seq, reply.(*pb.PinResponse).Seq) }
 	case *pb.UnpinRequest:
-		return func() { o.talk(c.To).unpin(req.Seq) }
+		return func() { o.conversation(c.To).unpin(req.Seq) }
 	case *pb.RemoveRequest:
-		return func() { o.talk(c.To).banned[req.UserId] = len(o.talk(c.To).members[req.UserId]) > 0 }
+		return func() { o.conversation(c.To).banned[req.UserId] = len(o.conversation(c.To).members[req.UserId]) > 0 }
 	case *pb.UnbanRequest:
-		return func() { delete(o.talk(c.To).banned, req.UserId) }
+		return func() { delete(o.conversation(c.To).banned, req.UserId) }
 	case *pb.InviteRequest:
-		return func() { o.pardoned(o.talk(c.To), c.Caller.User, reply.(*pb.InviteResponse).Invited) }
+		return func() { o.liftBans(o.conversation(c.To), c.Caller.User, reply.(*pb.InviteResponse).Invited) }
 	case *pb.JoinRequest:
-		return func() { o.returned(o.talk(c.To), false, c.Caller.User) }
+		return func() { o.checkNotBanned(o.conversation(c.To), false, c.Caller.User) }
 	case *pb.DeleteRequest:
-		return func() { o.talk(c.To).delete(c.Caller.User, req.Seqs) }
+		return func() { o.conversation(c.To).delete(c.Caller.User, req.Seqs) }
 	case *pb.MarkReadRequest:
-		return func() { o.talk(c.To).hasRead(c.Caller.User, min(req.Seq, o.logs[c.To])) }
+		return func() { o.conversation(c.To).markRead(c.Caller.User, min(req.Seq, o.logs[c.To])) }
 	case *pb.SetSharingRequest:
-		return func() { o.resharing[sharer{c.Caller.Tenant, c.Caller.User}] = true }
+		return func() { o.resharing[tenantUser{c.Caller.Tenant, c.Caller.User}] = true }
 	case *pb.SetDiscreetRequest:
-		return func() { o.talk(c.To).privacy.discreet[c.Caller.User] = req.On }
+		return func() { o.conversation(c.To).privacy.discreet[c.Caller.User] = req.On }
 	case *pb.EditRequest:
-		return func() { o.talk(c.To).said[req.Seq].content = req.Content }
+		return func() { o.conversation(c.To).messages[req.Seq].content = req.Content }
 	case *pb.CreateChannelRequest:
 		return func() {
-			t := o.talk(c.To)
+			t := o.conversation(c.To)
 			t.group, t.channel = true, true
 			t.join(c.Caller.User, 1)
 			t.roles[c.Caller.User] = pb.Role_OWNER
 		}
 	case *pb.CreateGroupRequest:
-		return func() { o.talk(c.To).hidden = req.HistoryHidden }
+		return func() { o.conversation(c.To).historyHidden = req.HistoryHidden }
 	default:
 		return func() {}
 	}
@@ -334,13 +334,13 @@ func (o *oracle) call(c *entity.Call, reply proto.Message) func() {
 
 // delete hides messages from a user. A message that all current and former members have
 // deleted is also deleted for new members.
-func (t *talk) delete(user string, seqs []uint64) {
+func (t *conversationModel) delete(user string, seqs []uint64) {
 	if t.deleted[user] == nil {
 		t.deleted[user] = map[uint64]bool{}
 	}
-	t.hides[user]++
+	t.deleteCounts[user]++
 	for _, seq := range seqs {
-		if t.said[seq] == nil {
+		if t.messages[seq] == nil {
 			continue
 		}
 		t.deleted[user][seq] = true
@@ -348,68 +348,68 @@ func (t *talk) delete(user string, seqs []uint64) {
 		for member := range t.members {
 			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
-		for _, member := range t.pair.people { // One of them may never have been there.
+		for _, member := range t.direct.people { // One of them may never have been there.
 			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
-		if gone && t.said[seq].content != nil {
-			t.said[seq].content, t.said[seq].letGo = nil, true
+		if gone && t.messages[seq].content != nil {
+			t.messages[seq].content, t.messages[seq].deletedByAll = nil, true
 		}
 	}
 }
 
-// answer checks the reply to a query.
-func (o *oracle) answer(c *entity.Call, res entity.Result) {
+// checkQueryReply checks the reply to a query.
+func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 	if reply, ok := res.Reply.(*pb.ViewsResponse); ok {
-		t := o.talk(c.To)
-		if problem := t.wrongViews(c.Caller.User, c.Req.(*pb.ViewsRequest).Seqs, reply.Posts); problem != "" {
+		t := o.conversation(c.To)
+		if problem := t.checkViews(c.Caller.User, c.Req.(*pb.ViewsRequest).Seqs, reply.Posts); problem != "" {
 			o.w.fail("%s of %v returned a wrong reply to %s: %s: %v", c.Method.Name, c.Req, c.Caller.User, problem, reply)
 		}
 	}
 	if dev := o.devices[c.Caller]; dev != nil && dev.asked == c && res.Err != nil {
 		o.w.fail("%s of %v was refused for a device: %s", c.Method.Name, c.Req, res.Err.Msg)
 	}
-	problem := o.wrongPosts(c, res)
+	problem := o.checkPosts(c, res)
 	switch reply := res.Reply.(type) {
 	case *pb.ListReportsResponse: // A case keeps what was reported.
 		if problem == "" {
 			return
 		}
 	case *pb.ListDialogsResponse:
-		problem = o.wrongList(c, reply)
+		problem = o.checkDialogList(c, reply)
 	case *pb.SyncResponse:
-		problem = o.synced(c, reply)
+		problem = o.checkSyncPage(c, reply)
 	case *pb.ReadersResponse:
-		problem = o.wrongReaders(c, reply)
+		problem = o.checkReaders(c, reply)
 	case *pb.ListReactionsResponse:
-		problem = o.talk(c.To).wrongReactions(c.Caller.User, c.Req.(*pb.ListReactionsRequest).Seqs, reply)
+		problem = o.conversation(c.To).checkReactions(c.Caller.User, c.Req.(*pb.ListReactionsRequest).Seqs, reply)
 	case *pb.ListPinsResponse:
-		problem = o.wrongPins(c, reply)
+		problem = o.checkPins(c, reply)
 	case *pb.ScheduledResponse:
-		problem = o.wrongScheduled(c, reply)
+		problem = o.checkScheduled(c, reply)
 	case *pb.FindNearbyResponse:
-		problem = o.wrongNearby(c, reply)
+		problem = o.checkNearby(c, reply)
 	case *pb.ListEncountersResponse:
-		problem = o.wrongMet(c, reply)
+		problem = o.checkEncounters(c, reply)
 	case *pb.AroundPlacesResponse:
-		problem = o.wrongPlaces(c, reply)
+		problem = o.checkPlaces(c, reply)
 	case *pb.ListFeedResponse:
-		problem = o.wrongFed(c, reply.Posts)
+		problem = o.checkHomeFeed(c, reply.Posts)
 	case *pb.DiscoverResponse:
-		problem = o.wrongFound(c, reply.Found)
+		problem = o.checkDiscovery(c, reply.Found)
 	case *pb.GetMeetupResponse:
-		problem = o.wrongMeetups(c.Caller, reply.Meetup)
+		problem = o.checkMeetups(c.Caller, reply.Meetup)
 	case interface{ GetMeetups() []*pb.MeetupItem }:
-		problem = o.wrongMeetups(c.Caller, reply.GetMeetups()...)
+		problem = o.checkMeetups(c.Caller, reply.GetMeetups()...)
 	case *pb.ListLiveResponse:
-		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
+		problem = o.conversation(c.To).checkLive(c.Caller.User, reply)
 	case *pb.ReadPassagesResponse, *pb.AnswerTextResponse, *pb.OpenAnswersResponse:
-		problem = o.talk(c.To).wrongOfAssistant(c, reply)
+		problem = o.conversation(c.To).checkAssistantReply(c, reply)
 	case *pb.GetPeopleResponse:
-		problem = o.wrongCards(c, reply.People)
+		problem = o.checkCards(c, reply.People)
 	case *pb.AdminLogResponse:
-		problem = o.talk(c.To).wrongLog(o.w.core.Now(), reply.Acts...)
+		problem = o.conversation(c.To).checkAdminLog(o.w.core.Now(), reply.Acts...)
 	}
-	if text := o.gone(res.Reply); text != "" && problem == "" && c.Method.Name != "Groups.AdminLog" {
+	if text := o.findDeletedMarker(res.Reply); text != "" && problem == "" && c.Method.Name != "Groups.AdminLog" {
 		problem = fmt.Sprintf("it contains %q, which nobody may read any more", text)
 	}
 	if problem != "" {
@@ -419,16 +419,16 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 	if !ok {
 		return
 	}
-	t := o.talk(c.To)
+	t := o.conversation(c.To)
 	for _, e := range reply.Events {
-		if problem := o.wrong(t, c.Caller.User, e); problem != "" {
+		if problem := o.checkReturnedEvent(t, c.Caller.User, e); problem != "" {
 			o.w.fail("%s returned a wrong reply to %s: %s", c.Method.Name, c.Caller.User, problem)
 		}
 	}
 }
 
-// wrong describes the error in an event that was returned to a user, or returns "".
-func (o *oracle) wrong(t *talk, user string, e *pb.Event) string {
+// checkReturnedEvent describes the error in an event that was returned to a user, or returns "".
+func (o *oracle) checkReturnedEvent(t *conversationModel, user string, e *pb.Event) string {
 	switch e.Type {
 	case numberOf(&pb.Hole{}):
 		hole := &pb.Hole{}
@@ -436,7 +436,7 @@ func (o *oracle) wrong(t *talk, user string, e *pb.Event) string {
 			return err.Error()
 		}
 		for seq := hole.From; seq <= hole.Through; seq++ {
-			if t.may(user, seq) && t.said[seq] != nil {
+			if t.mayRead(user, seq) && t.messages[seq] != nil {
 				return fmt.Sprintf("a hole covers message %d, which they may read", seq)
 			}
 		}
@@ -446,32 +446,32 @@ func (o *oracle) wrong(t *talk, user string, e *pb.Event) string {
 		if err := proto.Unmarshal(e.Body, body); err != nil {
 			return err.Error()
 		}
-		return o.wrongMessage(t, user, e.Seq, body)
+		return o.checkMessage(t, user, e.Seq, body)
 	default:
 		return fmt.Sprintf("a history contains an event of type %d", e.Type)
 	}
 }
 
-func (o *oracle) wrongMessage(t *talk, user string, seq uint64, body *pb.MessageSent) string {
-	switch said := t.said[seq]; {
+func (o *oracle) checkMessage(t *conversationModel, user string, seq uint64, body *pb.MessageSent) string {
+	switch said := t.messages[seq]; {
 	case said == nil:
 		return fmt.Sprintf("it contains message %d, which nobody sent", seq)
-	case !t.may(user, seq):
+	case !t.mayRead(user, seq):
 		return fmt.Sprintf("it contains message %d, which they may not read", seq)
 	case body.Revoked != (said.content == nil):
 		return fmt.Sprintf("message %d is marked as revoked: %v, which is wrong", seq, body.Revoked)
-	case !proto.Equal(body.Content, t.text(user, seq)):
-		return fmt.Sprintf("message %d has the content %v, want %v", seq, body.Content, t.text(user, seq))
+	case !proto.Equal(body.Content, t.visibleContent(user, seq)):
+		return fmt.Sprintf("message %d has the content %v, want %v", seq, body.Content, t.visibleContent(user, seq))
 	}
 	return ""
 }
 
-// page checks a replay. It must contain every event that the viewer may read, once, in order
+// checkReplay checks a replay. It must contain every event that the viewer may read, once, in order
 // and with its current content, and a hole in place of the others.
-func (o *oracle) page(ref entity.Ref, user string, after uint64, page entity.Page) string {
-	t := o.talk(ref)
-	last := o.last(t, user)
-	if t.forum.post != 0 && len(page.Events) > 0 {
+func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page entity.Page) string {
+	t := o.conversation(ref)
+	last := o.lastReadable(t, user)
+	if t.posts.post != 0 && len(page.Events) > 0 {
 		return "it has comments, which are only for those who ask"
 	}
 	if page.Err != nil {
@@ -482,12 +482,12 @@ func (o *oracle) page(ref entity.Ref, user string, after uint64, page entity.Pag
 	}
 	at := after
 	for _, e := range page.Events {
-		if text := o.gone(e.Body); text != "" {
+		if text := o.findDeletedMarker(e.Body); text != "" {
 			return fmt.Sprintf("it contains %q, which nobody may read any more", text)
 		}
 		if hole, ok := e.Body.(*pb.Hole); ok {
 			for seq := at + 1; seq <= e.Seq; seq++ {
-				if t.may(user, seq) && !t.gone[seq] {
+				if t.mayRead(user, seq) && !t.expired[seq] {
 					return fmt.Sprintf("a hole covers event %d, which they may read", seq)
 				}
 			}
@@ -497,10 +497,10 @@ func (o *oracle) page(ref entity.Ref, user string, after uint64, page entity.Pag
 			at = e.Seq
 			continue
 		}
-		if at++; e.Seq != at || !t.may(user, at) {
+		if at++; e.Seq != at || !t.mayRead(user, at) {
 			return fmt.Sprintf("got event %d, want event %d", e.Seq, at)
 		}
-		if problem := o.wrongEvent(t, user, e); problem != "" {
+		if problem := o.checkReplayedEvent(t, user, e); problem != "" {
 			return problem
 		}
 	}
@@ -510,22 +510,22 @@ func (o *oracle) page(ref entity.Ref, user string, after uint64, page entity.Pag
 	return ""
 }
 
-// wrongEvent checks the content of a replayed event.
-func (o *oracle) wrongEvent(t *talk, user string, e *entity.Event) string {
+// checkReplayedEvent checks the content of a replayed event.
+func (o *oracle) checkReplayedEvent(t *conversationModel, user string, e *entity.Event) string {
 	switch body := e.Body.(type) {
 	case *pb.MessageSent:
-		return o.wrongMessage(t, user, e.Seq, body)
+		return o.checkMessage(t, user, e.Seq, body)
 	case *pb.MessageEdited:
-		if t.changes[e.Seq] != body.Seq {
+		if t.edits[e.Seq] != body.Seq {
 			return fmt.Sprintf("the edit of message %d at %d is wrong", body.Seq, e.Seq)
 		}
 		if body.Message == nil {
-			if t.may(user, body.Seq) && t.said[body.Seq] != nil { // Otherwise the message has expired.
+			if t.mayRead(user, body.Seq) && t.messages[body.Seq] != nil { // Otherwise the message has expired.
 				return fmt.Sprintf("the edit of message %d has no content", body.Seq)
 			}
 			return ""
 		}
-		return o.wrongMessage(t, user, body.Seq, body.Message)
+		return o.checkMessage(t, user, body.Seq, body.Message)
 	}
 	return ""
 }

@@ -32,39 +32,39 @@ const assistant = entity.AssistantPrefix + "ask"
 
 // A question is a message to the assistant, with its answer so far.
 type question struct {
-	asker   string
-	attempt uint32
-	text    string // the pieces of this attempt that were acknowledged
-	answer  uint64 // its seq; 0: there is none
-	ended   bool
-	played  int // how often the driver has planned an attempt
+	asker           string
+	attempt         uint32
+	text            string // the pieces of this attempt that were acknowledged
+	answer          uint64 // its seq; 0: there is none
+	ended           bool
+	plannedAttempts int // how often the driver has planned an attempt
 }
 
-// An admission is the record of a question that has begun.
-type admission struct {
+// An usageRecord is the record of a question that has begun.
+type usageRecord struct {
 	asker entity.Caller
 	use   uint64
 }
 
-// maxPlayed is the number of attempts that the driver plans for one question. It is one more than the server allows.
-const maxPlayed = 4
+// maxPlannedAttempts is the number of attempts that the driver plans for one question. It is one more than the server allows.
+const maxPlannedAttempts = 4
 
-// consult plans that somebody asks the assistant, directly or in a group.
-func (d *driver) consult() {
-	d.talk = nil
+// planQuestion plans that somebody asks the assistant, directly or in a group.
+func (d *driver) planQuestion() {
+	d.conv = nil
 	who := d.caller(false)
 	in := d.w.directWithAssistant(who)
-	first := d.own(who, &pb.OpenDirectRequest{UserId: assistant})
-	if owner, id, ok := d.reign(); ok && !d.talk.channel && !d.talk.forum.tribe && d.one(2) {
+	first := d.ownCall(who, &pb.OpenDirectRequest{UserId: assistant})
+	if owner, id, ok := d.chooseOwned(); ok && !d.conv.channel && !d.conv.posts.tribe && d.oneIn(2) {
 		who, in = d.caller(false), id
-		first = d.own(person(d.talk.ref.Tenant, owner), &pb.InviteRequest{ConversationId: id, UserIds: []string{assistant}})
+		first = d.ownCall(userCaller(d.conv.ref.Tenant, owner), &pb.InviteRequest{ConversationId: id, UserIds: []string{assistant}})
 	}
-	d.planned = append(d.planned, first, d.own(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}), nil,
-		d.own(who, &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: cmp.Or(d.via(), in), Seconds: spans[d.w.rng.IntN(len(spans))]}))
+	d.planned = append(d.planned, first, d.ownCall(who, &pb.GiveConsentRequest{Purpose: d.pick("assistants", "assistants", "improve_assistants"), Version: 1}), nil,
+		d.ownCall(who, &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: cmp.Or(d.viaConversationID(), in), Seconds: ttlSeconds[d.w.rng.IntN(len(ttlSeconds))]}))
 	for range 1 + d.w.rng.IntN(2) {
-		asks := pb.TextContent(d.piece())
+		asks := pb.TextContent(d.newChunk())
 		asks.GetText().Entities = []*pb.TextEntity{{Type: "mention", Length: 1, Value: assistant}}
-		d.planned = append(d.planned, d.own(who, &pb.SendRequest{ConversationId: in, Content: asks}))
+		d.planned = append(d.planned, d.ownCall(who, &pb.SendRequest{ConversationId: in, Content: asks}))
 	}
 	d.pause()
 }
@@ -74,115 +74,115 @@ func (w *world) directWithAssistant(who entity.Caller) uint64 {
 	return c.To.ID
 }
 
-func person(t entity.Tenant, user string) entity.Caller {
+func userCaller(t entity.Tenant, user string) entity.Caller {
 	return entity.UserCaller(t, user, devices[0])
 }
 
-// respond plans an attempt at an answer that is open, or else completes a record.
-func (d *driver) respond() {
+// planAnswer plans an attempt at an answer that is open, or else completes a record.
+func (d *driver) planAnswer() {
 	o := d.w.check.oracle
 	for _, t := range slices.SortedFunc(maps.Values(o.conversations), byRef) {
-		for _, seq := range t.awaited() {
-			if q := t.questions[seq]; q.played < maxPlayed {
-				q.played, d.talk = q.played+1, t
-				d.attempt(seq, q)
+		for _, seq := range t.openQuestions() {
+			if q := t.questions[seq]; q.plannedAttempts < maxPlannedAttempts {
+				q.plannedAttempts, d.conv = q.plannedAttempts+1, t
+				d.planAnswerAttempt(seq, q)
 				return
 			}
 		}
 	}
-	for _, a := range o.admitted {
-		d.planned = append(d.planned, d.settled(a, "what?"))
+	for _, a := range o.openUsage {
+		d.planned = append(d.planned, d.settleCall(a, "what?"))
 	}
-	o.admitted = nil
+	o.openUsage = nil
 }
 
-func (d *driver) settled(a admission, text string) *entity.Call {
-	return d.own(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
+func (d *driver) settleCall(a usageRecord, text string) *entity.Call {
+	return d.ownCall(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
 }
 
-// attempt plans the calls of the follower, and what people do meanwhile.
-func (d *driver) attempt(seq uint64, q *question) {
-	tenant, id := d.talk.ref.Tenant, d.talk.ref.ID
-	server, asker := entity.Caller{Tenant: tenant}, person(tenant, q.asker)
-	d.planned = append(d.planned, d.own(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}),
-		d.own(asker, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq, InGroup: d.talk.group}),
-		d.own(asker, &pb.AssistantHistoryRequest{ConversationId: id, Question: seq}))
+// planAnswerAttempt plans the calls of the follower, and what people do meanwhile.
+func (d *driver) planAnswerAttempt(seq uint64, q *question) {
+	tenant, id := d.conv.ref.Tenant, d.conv.ref.ID
+	server, asker := entity.Caller{Tenant: tenant}, userCaller(tenant, q.asker)
+	d.planned = append(d.planned, d.ownCall(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}),
+		d.ownCall(asker, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq, InGroup: d.conv.group}),
+		d.ownCall(asker, &pb.AssistantHistoryRequest{ConversationId: id, Question: seq}))
 	next := &pb.WriteAnswerRequest{ConversationId: id, Question: seq, Attempt: q.attempt + 1, Receipt: &pb.AnswerReceipt{Model: "small"}}
 	for left := d.w.rng.IntN(3); left >= 0; left-- {
-		if next.Text = d.piece(); d.one(8) {
+		if next.Text = d.newChunk(); d.oneIn(8) {
 			next.Text = strings.Repeat("👍", 3000) + next.Text // More than a message has.
 		}
 		if left == 0 {
-			d.interfere(asker, seq)
+			d.planDuringAnswer(asker, seq)
 			next.Ending = []pb.Generated_Ending{0, pb.Generated_COMPLETE, pb.Generated_COMPLETE, pb.Generated_SILENT, pb.Generated_BLOCKED}[d.w.rng.IntN(5)]
 		}
-		if !d.one(12) {
-			d.planned = append(d.planned, d.own(server, next.CloneVT()))
+		if !d.oneIn(12) {
+			d.planned = append(d.planned, d.ownCall(server, next.CloneVT()))
 		}
-		if d.one(3) { // Once more, or from the attempt before.
+		if d.oneIn(3) { // Once more, or from the attempt before.
 			late := next.CloneVT()
 			late.Attempt -= d.w.rng.Uint32N(2)
-			d.planned = append(d.planned, d.own(server, late))
+			d.planned = append(d.planned, d.ownCall(server, late))
 		}
-		next.Offset, next.Receipt = next.Offset+units(next.Text), nil
+		next.Offset, next.Receipt = next.Offset+utf16Len(next.Text), nil
 	}
 	d.pause()
-	at := []uint64{seq, d.w.check.oracle.logs[d.talk.ref] + 1}[d.w.rng.IntN(2)] // The answer is usually the next event.
-	d.planned = append(d.planned, d.own(d.caller(false), &pb.AnswerTextRequest{ConversationId: id, Seq: at, Offset: d.w.rng.Uint32N(2) * 1000}))
+	at := []uint64{seq, d.w.check.oracle.logs[d.conv.ref] + 1}[d.w.rng.IntN(2)] // The answer is usually the next event.
+	d.planned = append(d.planned, d.ownCall(d.caller(false), &pb.AnswerTextRequest{ConversationId: id, Seq: at, Offset: d.w.rng.Uint32N(2) * 1000}))
 }
 
-// interfere plans what somebody does while an answer grows.
-func (d *driver) interfere(asker entity.Caller, seq uint64) {
-	id, other := d.talk.ref.ID, d.caller(false)
+// planDuringAnswer plans what somebody does while an answer grows.
+func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
+	id, other := d.conv.ref.ID, d.caller(false)
 	calls := []*entity.Call{
-		d.own(asker, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
-		d.own(other, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
-		d.own(asker, &pb.RevokeRequest{ConversationId: id, Seq: seq}),
-		d.own(asker, &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{seq}}),
-		d.own(asker, &pb.WithdrawConsentRequest{Purpose: "assistants"}),
-		d.own(asker, &pb.RevokeGrantRequest{Id: d.w.check.oracle.logs[asker.Ref()]}), // A grant has the seq of its event.
-		d.own(person(asker.Tenant, d.talk.owner()), &pb.RemoveRequest{ConversationId: id, UserId: d.pick(asker.User, assistant)}),
-		d.own(other, &pb.OpenAnswersRequest{ConversationId: id}),
-		d.own(other, &pb.AnswerTextRequest{ConversationId: id, Seq: seq}),
-		d.own(asker, &pb.AnswerReceiptRequest{ConversationId: id, Seq: seq}),
+		d.ownCall(asker, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
+		d.ownCall(other, &pb.StopAnswerRequest{ConversationId: id, Question: seq}),
+		d.ownCall(asker, &pb.RevokeRequest{ConversationId: id, Seq: seq}),
+		d.ownCall(asker, &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{seq}}),
+		d.ownCall(asker, &pb.WithdrawConsentRequest{Purpose: "assistants"}),
+		d.ownCall(asker, &pb.RevokeGrantRequest{Id: d.w.check.oracle.logs[asker.Ref()]}), // A grant has the seq of its event.
+		d.ownCall(userCaller(asker.Tenant, d.conv.owner()), &pb.RemoveRequest{ConversationId: id, UserId: d.pick(asker.User, assistant)}),
+		d.ownCall(other, &pb.OpenAnswersRequest{ConversationId: id}),
+		d.ownCall(other, &pb.AnswerTextRequest{ConversationId: id, Seq: seq}),
+		d.ownCall(asker, &pb.AnswerReceiptRequest{ConversationId: id, Seq: seq}),
 	}
-	if d.planned = append(d.planned, nil, calls[d.w.rng.IntN(len(calls))]); d.one(2) {
+	if d.planned = append(d.planned, nil, calls[d.w.rng.IntN(len(calls))]); d.oneIn(2) {
 		d.pause()
 	}
 }
 
-// showModel plans that a conversation is read for a model, in the name of two people.
-func (d *driver) showModel() {
-	if !d.choose(d.talks()) {
+// planModelRead plans that a conversation is read for a model, in the name of two people.
+func (d *driver) planModelRead() {
+	if !d.choose(d.conversations()) {
 		return
 	}
-	id := d.talk.ref.ID
-	d.planned = append(d.planned, d.own(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.one(4), Comments: d.talk.hasPosts() && d.one(2)}),
-		d.own(d.caller(d.one(2)), &pb.ReadPassagesRequest{ConversationId: id, Seqs: []uint64{d.seq(), d.seq(), d.seq(), d.talk.last("")}}))
+	id := d.conv.ref.ID
+	d.planned = append(d.planned, d.ownCall(d.caller(false), &pb.ReadPassagesRequest{ConversationId: id, ForAll: d.oneIn(4), Comments: d.conv.hasPosts() && d.oneIn(2)}),
+		d.ownCall(d.caller(d.oneIn(2)), &pb.ReadPassagesRequest{ConversationId: id, Seqs: []uint64{d.seq(), d.seq(), d.seq(), d.conv.lastMarked("")}}))
 }
 
-// piece returns a new text, which the oracle finds in any row.
-func (d *driver) piece() string {
+// newChunk returns a new text, which the oracle finds in any row.
+func (d *driver) newChunk() string {
 	d.nonce++
 	return fmt.Sprintf("word%d\n%s", d.nonce, d.pick("", "👍"))
 }
 
-func units(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
+func utf16Len(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
 
-// awaited returns the questions whose answers have not ended, the oldest first.
-func (t *talk) awaited() []uint64 {
+// openQuestions returns the questions whose answers have not ended, the oldest first.
+func (t *conversationModel) openQuestions() []uint64 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.questions)), func(seq uint64) bool { return t.questions[seq].ended })
 }
 
-// assisted learns from a call of the follower. It runs before the events of that call are known.
-func (o *oracle) assisted(c *entity.Call, reply proto.Message) {
+// recordAssistantCall learns from a call of the follower. It runs before the events of that call are known.
+func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 	switch req := c.Req.(type) {
 	case *pb.AdmitQuestionRequest:
-		if a := (admission{c.Caller, reply.(*pb.AdmitQuestionResponse).Use}); a.use != 0 && !slices.Contains(o.admitted, a) {
-			o.admitted = append(o.admitted, a)
+		if a := (usageRecord{c.Caller, reply.(*pb.AdmitQuestionResponse).Use}); a.use != 0 && !slices.Contains(o.openUsage, a) {
+			o.openUsage = append(o.openUsage, a)
 		}
 	case *pb.BeginAnswerRequest:
-		switch q, attempt := o.talk(c.To).questions[req.Question], reply.(*pb.BeginAnswerResponse).Attempt; {
+		switch q, attempt := o.conversation(c.To).questions[req.Question], reply.(*pb.BeginAnswerResponse).Attempt; {
 		case attempt == 0:
 		case q.ended || attempt != q.attempt+1:
 			o.w.fail("%s: attempt %d at the answer to %d begins after attempt %d; it has ended: %v", c.To, attempt, req.Question, q.attempt, q.ended)
@@ -190,23 +190,23 @@ func (o *oracle) assisted(c *entity.Call, reply proto.Message) {
 			q.attempt, q.text = attempt, ""
 		}
 	case *pb.WriteAnswerRequest:
-		switch q := o.talk(c.To).questions[req.Question]; {
+		switch q := o.conversation(c.To).questions[req.Question]; {
 		case reply.(*pb.WriteAnswerResponse).Over:
 		case q.ended || req.Attempt != q.attempt:
 			o.w.fail("%s: attempt %d has written to the answer to %d, which is at attempt %d; it has ended: %v", c.To, req.Attempt, req.Question, q.attempt, q.ended)
-		case req.Offset == units(q.text):
+		case req.Offset == utf16Len(q.text):
 			q.text += req.Text
 		}
 	}
 }
 
-// consulted learns from an event which questions there are, and checks how their answers end.
-func (o *oracle) consulted(t *talk, e *entity.Event, body proto.Message) {
+// recordAssistantEvent learns from an event which questions there are, and checks how their answers end.
+func (o *oracle) recordAssistantEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	problem := ""
 	switch b := body.(type) {
 	case *pb.MessageSent:
 		if e.By == assistant {
-			problem = t.answered(e.Seq, b)
+			problem = t.recordAnswer(e.Seq, b)
 		} else if t.asksAssistant(b) {
 			t.questions[e.Seq] = &question{asker: e.By}
 		}
@@ -218,7 +218,7 @@ func (o *oracle) consulted(t *talk, e *entity.Event, body proto.Message) {
 		switch q := t.questions[b.Question]; {
 		case q == nil || q.ended || q.answer != b.Answer:
 			problem = "that is no open question, or it has another answer"
-		case b.Answer == 0 && t.wants(b.Question):
+		case b.Answer == 0 && t.needsAnswer(b.Question):
 			problem = "it has no answer, although the question, the asker and the assistant are there"
 		default:
 			q.ended = true
@@ -229,36 +229,36 @@ func (o *oracle) consulted(t *talk, e *entity.Event, body proto.Message) {
 	}
 }
 
-func (t *talk) asksAssistant(m *pb.MessageSent) bool {
+func (t *conversationModel) asksAssistant(m *pb.MessageSent) bool {
 	text := m.Content.GetText()
 	named := slices.ContainsFunc(text.GetEntities(), func(e *pb.TextEntity) bool { return e.Type == "mention" && e.Value == assistant })
-	if replied := t.said[m.ReplyTo]; replied != nil && replied.by == assistant {
+	if replied := t.messages[m.ReplyTo]; replied != nil && replied.by == assistant {
 		c := m.Content
 		named = named || text != nil || c.GetImage().GetCaption()+c.GetVideo().GetCaption()+c.GetFile().GetCaption()+c.GetAlbum().GetCaption() != ""
 	}
 	return m.Forwarded == nil && !m.System && (named || !t.group) && t.mayWrite(assistant, nil)
 }
 
-// wants reports whether a question is still to be answered.
-func (t *talk) wants(seq uint64) bool {
-	return t.stands(seq) && t.present(t.questions[seq].asker) && t.mayWrite(assistant, nil)
+// needsAnswer reports whether a question is still to be answered.
+func (t *conversationModel) needsAnswer(seq uint64) bool {
+	return t.exists(seq) && t.isMember(t.questions[seq].asker) && t.mayWrite(assistant, nil)
 }
 
-// answered learns a message of the assistant. It describes what is wrong with it, or returns "".
-func (t *talk) answered(seq uint64, m *pb.MessageSent) string {
+// recordAnswer learns a message of the assistant. It describes what is wrong with it, or returns "".
+func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
 	q, shown := t.questions[m.ReplyTo], m.Content.GetText().GetText()
 	switch {
 	case q == nil || q.ended || q.answer != 0:
 		return "it answers nothing, or a question for the second time"
 	case m.Generated == nil:
 		return "it has no label"
-	case !t.wants(m.ReplyTo):
+	case !t.needsAnswer(m.ReplyTo):
 		return "the question or the asker has gone, or the assistant may not write"
 	}
 	if q.answer = seq; m.Generated.Ending > pb.Generated_FAILED {
 		q.text = ""
 	}
-	if q.text == "" && m.Generated.Notice && !word.MatchString(shown) {
+	if q.text == "" && m.Generated.Notice && !markerPattern.MatchString(shown) {
 		return ""
 	}
 	if m.Generated.Notice || !strings.HasPrefix(q.text, shown) || m.Generated.More != (shown != q.text) {
@@ -267,24 +267,24 @@ func (t *talk) answered(seq uint64, m *pb.MessageSent) string {
 	return ""
 }
 
-// wrongOfAssistant describes the error in the reply to a query about answers, or of what a model is shown, or returns "".
-func (t *talk) wrongOfAssistant(c *entity.Call, reply proto.Message) string {
+// checkAssistantReply describes the error in the reply to a query about answers, or of what a model is shown, or returns "".
+func (t *conversationModel) checkAssistantReply(c *entity.Call, reply proto.Message) string {
 	switch reply := reply.(type) {
 	case *pb.OpenAnswersResponse:
-		if !slices.EqualFunc(reply.Answers, t.awaited(), func(a *pb.OpenAnswerItem, seq uint64) bool {
-			return a.Question == seq && a.Attempt == t.questions[seq].attempt && a.Length == units(t.questions[seq].text)
+		if !slices.EqualFunc(reply.Answers, t.openQuestions(), func(a *pb.OpenAnswerItem, seq uint64) bool {
+			return a.Question == seq && a.Attempt == t.questions[seq].attempt && a.Length == utf16Len(t.questions[seq].text)
 		}) {
-			return fmt.Sprintf("the open questions are %v, or an answer has come to another point", t.awaited())
+			return fmt.Sprintf("the open questions are %v, or an answer has come to another point", t.openQuestions())
 		}
 	case *pb.AnswerTextResponse:
-		return t.wrongText(c.Caller.User, c.Req.(*pb.AnswerTextRequest), reply)
+		return t.checkAnswerText(c.Caller.User, c.Req.(*pb.AnswerTextRequest), reply)
 	case *pb.ReadPassagesResponse:
 		for _, p := range reply.Passages {
 			in := t
 			if p.Thread != 0 {
 				in = t.oracle.conversations[entity.Conversation(t.ref.Tenant, p.Thread)]
 			}
-			if problem := in.wrongPassage(c.Caller.User, p); problem != "" {
+			if problem := in.checkPassage(c.Caller.User, p); problem != "" {
 				return fmt.Sprintf("message %d: %s", p.Seq, problem)
 			}
 		}
@@ -292,15 +292,15 @@ func (t *talk) wrongOfAssistant(c *entity.Call, reply proto.Message) string {
 	return ""
 }
 
-func (t *talk) wrongText(user string, req *pb.AnswerTextRequest, reply *pb.AnswerTextResponse) string {
+func (t *conversationModel) checkAnswerText(user string, req *pb.AnswerTextRequest, reply *pb.AnswerTextResponse) string {
 	for seq, q := range t.questions {
-		growing, ended := seq == req.Seq && !q.ended && t.present(user), q.answer == req.Seq && t.stands(req.Seq) && t.may(user, req.Seq)
+		growing, ended := seq == req.Seq && !q.ended && t.isMember(user), q.answer == req.Seq && t.exists(req.Seq) && t.mayRead(user, req.Seq)
 		if !growing && !ended {
 			continue
 		}
 		whole := utf16.Encode([]rune(q.text))
 		if ended && q.text == "" {
-			whole = utf16.Encode([]rune(t.said[req.Seq].content.GetText().GetText()))
+			whole = utf16.Encode([]rune(t.messages[req.Seq].content.GetText().GetText()))
 		}
 		rest := string(utf16.Decode(whole[min(int(reply.Offset), len(whole)):]))
 		if reply.Offset > req.Offset || !strings.HasPrefix(rest, reply.Text) || reply.More != (rest != reply.Text) {
@@ -311,16 +311,16 @@ func (t *talk) wrongText(user string, req *pb.AnswerTextRequest, reply *pb.Answe
 	return "it is no answer that they may read"
 }
 
-func (t *talk) wrongPassage(user string, p *pb.Passage) string {
-	visits := !t.present(user) && t.reads(user, p.Seq) // A stranger reads a public post.
-	if !visits && (!t.stands(p.Seq) || !t.may(user, p.Seq) || t.text(user, p.Seq) == nil) {
+func (t *conversationModel) checkPassage(user string, p *pb.Passage) string {
+	visits := !t.isMember(user) && t.mayReadPost(user, p.Seq) // A stranger reads a public post.
+	if !visits && (!t.exists(p.Seq) || !t.mayRead(user, p.Seq) || t.visibleContent(user, p.Seq) == nil) {
 		return "they may not read it"
 	}
-	raw, _ := proto.Marshal(t.said[p.Seq].content) // It was marshalled before.
-	switch by := t.said[p.Seq].by; {
-	case !bytes.Contains(raw, []byte(word.FindString(p.Text))):
+	raw, _ := proto.Marshal(t.messages[p.Seq].content) // It was marshalled before.
+	switch by := t.messages[p.Seq].by; {
+	case !bytes.Contains(raw, []byte(markerPattern.FindString(p.Text))):
 		return "it has another text"
-	case t.binds(user) || t.later.ends[p.Seq].kept != 0:
+	case t.protectedFor(user) || t.timers.expiries[p.Seq].ttl != 0:
 		return "it is protected, or deletes itself"
 	case t.oracle.blocked[entity.User(t.ref.Tenant, by)][user]:
 		return "its author has blocked them"
@@ -331,45 +331,45 @@ func (t *talk) wrongPassage(user string, p *pb.Passage) string {
 // awaitAnswers checks that each answer ends without the follower. That takes half an hour, or twice as long after a wrong clock.
 func (d *driver) awaitAnswers() {
 	for _, t := range slices.SortedFunc(maps.Values(d.w.check.oracle.conversations), byRef) {
-		for waits := 0; len(t.awaited()) > 0 && d.w.failure == nil; waits++ {
+		for waits := 0; len(t.openQuestions()) > 0 && d.w.failure == nil; waits++ {
 			if waits == 2 {
-				d.w.fail("%s: the answers to %v never end", t.ref, t.awaited())
+				d.w.fail("%s: the answers to %v never end", t.ref, t.openQuestions())
 			}
-			d.w.pass(31 * time.Minute)
-			d.rest()
+			d.w.advance(31 * time.Minute)
+			d.settleAndCheck()
 		}
 	}
 }
 
-// confideQuestions makes somebody ask the canary twice, and get it as the answer. It returns the next piece of the second one.
+// writeCanaryQuestions makes somebody ask the canary twice, and get it as the answer. It returns the next piece of the second one.
 // Their talk must go with them, also where the messages of erased people stay.
-func (d *driver) confideQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
+func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
 	id, server := d.w.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
 	do := func(c *entity.Call) {
 		d.w.check.submit(c)
 		d.w.settle()
 	}
-	do(d.own(who, &pb.OpenDirectRequest{UserId: assistant}))
-	do(d.own(who, &pb.GiveConsentRequest{Purpose: "assistants", Version: 1}))
-	do(d.own(who, &pb.GiveConsentRequest{Purpose: "improve_assistants", Version: 1}))
+	do(d.ownCall(who, &pb.OpenDirectRequest{UserId: assistant}))
+	do(d.ownCall(who, &pb.GiveConsentRequest{Purpose: "assistants", Version: 1}))
+	do(d.ownCall(who, &pb.GiveConsentRequest{Purpose: "improve_assistants", Version: 1}))
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
-		do(d.own(who, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(canary)}))
+		do(d.ownCall(who, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(canary)}))
 		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // AnswerPending follows it.
-		do(d.own(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}))
+		do(d.ownCall(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}))
 		use := uint64(d.w.core.Now().UnixMilli())
-		do(d.own(who, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq}))
-		do(d.settled(admission{who, use}, canary))
+		do(d.ownCall(who, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq}))
+		do(d.settleCall(usageRecord{who, use}, canary))
 		next = &pb.WriteAnswerRequest{
 			ConversationId: id, Question: seq, Attempt: 1, Text: strings.Repeat(canary, 600), Ending: ending, Receipt: &pb.AnswerReceipt{Model: canary},
 		}
-		d.writeOn(who.Tenant, next)
+		d.writeNextChunk(who.Tenant, next)
 		d.w.settle()
 	}
 	return next
 }
 
-// writeOn writes a piece, and makes the request that of the next one.
-func (d *driver) writeOn(t entity.Tenant, next *pb.WriteAnswerRequest) {
-	d.w.check.submit(d.own(entity.Caller{Tenant: t}, next.CloneVT()))
-	next.Offset, next.Text = next.Offset+units(next.Text), canary
+// writeNextChunk writes a piece, and makes the request that of the next one.
+func (d *driver) writeNextChunk(t entity.Tenant, next *pb.WriteAnswerRequest) {
+	d.w.check.submit(d.ownCall(entity.Caller{Tenant: t}, next.CloneVT()))
+	next.Offset, next.Text = next.Offset+utf16Len(next.Text), canary
 }

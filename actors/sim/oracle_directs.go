@@ -15,41 +15,41 @@ import (
 // notice it. So the oracle learns from the calls and tells that change them, and decides by itself
 // who receives and reads what is sent afterwards.
 
-// A pair is what the oracle knows about the two people of a direct conversation, which may not
+// A directModel is what the oracle knows about the two people of a direct conversation, which may not
 // exist yet.
-type pair struct {
-	people   []string        // empty: there is no conversation yet
-	waits    string          // the one who has not accepted the other yet, or ""
-	silent   string          // the one who has not taken part yet, or ""
-	doors    map[string]shut // the last block or unblock, by user id
+type directModel struct {
+	people   []string              // empty: there is no conversation yet
+	waits    string                // the one who has not accepted the other yet, or ""
+	silent   string                // the one who has not taken part yet, or ""
+	blocks   map[string]blockState // the last block or unblock, by user id
 	declined map[string]bool
 	hidden   map[string]bool // whose dialog was removed
 	closed   bool            // a side was closed at some time
 	clearing *uint64         // the last event that somebody with a closed side keeps, while the messages are deleted
 }
 
-type shut struct {
+type blockState struct {
 	seq     uint64
 	blocked bool
 	side    pb.Side
 }
 
-func newPair() pair {
-	return pair{doors: map[string]shut{}, declined: map[string]bool{}, hidden: map[string]bool{}}
+func newDirectModel() directModel {
+	return directModel{blocks: map[string]blockState{}, declined: map[string]bool{}, hidden: map[string]bool{}}
 }
 
 // other returns the other person, or "" if this is no direct conversation.
-func (p *pair) other(user string) string {
+func (p *directModel) other(user string) string {
 	if i := slices.Index(p.people, user); i >= 0 {
 		return p.people[1-i]
 	}
 	return ""
 }
 
-// sided returns a function that learns from a Step how the sides have changed. It runs before
+// observeSides returns a function that learns from a Step how the sides have changed. It runs before
 // those for the events.
-func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
-	c := talked(ref, j, out)
+func (o *oracle) observeSides(ref entity.Ref, j *host.Job, env entity.Env, out *entity.Outcome) func() {
+	c := successfulCall(ref, j, out)
 	if c == nil {
 		return func() {}
 	}
@@ -57,37 +57,37 @@ func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Env, out *entity
 	switch req := c.Req.(type) {
 	case *pb.OpenDirectRequest:
 		return func() {
-			for _, q := range turn.Answers {
-				o.opened(o.talk(ref), me, req.UserId, q.Outcome().Reply.(*pb.CheckDirectAccessResponse))
+			for _, q := range env.Answers {
+				o.recordDirectOpen(o.conversation(ref), me, req.UserId, q.Outcome().Reply.(*pb.CheckDirectAccessResponse))
 			}
 		}
 	case *pb.SetDirectBlockedRequest:
-		return func() { o.shut(o.talk(ref), me, req) }
+		return func() { o.recordBlock(o.conversation(ref), me, req) }
 	case *pb.AcceptDirectRequest, *pb.ReactRequest, *pb.PinRequest, *pb.UnpinRequest, *pb.PollVoteRequest, *pb.RevokeRequest, *pb.SetAutoDeleteRequest, *pb.SetProtectedRequest:
-		return func() { o.talk(ref).answers(me) }
+		return func() { o.conversation(ref).recordParticipation(me) }
 	case *pb.CloseForMinorRequest:
 		if out.Reply.(*pb.CloseForMinorResponse).Closed {
 			return func() {
-				o.close(o.talk(ref), req.UserId)
-				o.talk(ref).pair.hidden[req.UserId] = true
+				o.closeSide(o.conversation(ref), req.UserId)
+				o.conversation(ref).direct.hidden[req.UserId] = true
 			}
 		}
 	case *pb.DeclineDirectRequest:
-		return func() { o.declined(o.talk(ref), me) }
+		return func() { o.recordDecline(o.conversation(ref), me) }
 	case *pb.ClearDirectRequest:
 		if p := o.w.core.Policy(ref.Tenant); ref.ID != o.w.directWithAssistant(c.Caller) && (policy.KeyOf("revoke_direct_by_either").Value(p) != true ||
 			policy.KeyOf("revoke_window_direct").Value(p) != policy.Unlimited) {
 			o.w.fail("%s: %s has cleared it, but may not revoke all its messages", ref, me)
 		}
 		if out.Reply.(*pb.ClearDirectResponse).Seq != 0 {
-			return func() { o.cleared(o.talk(ref)) }
+			return func() { o.recordClear(o.conversation(ref)) }
 		}
 	}
 	return func() {}
 }
 
-// talked returns the call or tell that a conversation has just run with success, or nil.
-func talked(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
+// successfulCall returns the call or tell that a conversation has just run with success, or nil.
+func successfulCall(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
 	c := j.Call()
 	if c == nil && j.IsTell() && !out.Duplicate {
 		c = &j.Tell().Call
@@ -98,73 +98,73 @@ func talked(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
 	return c
 }
 
-// opened applies Directs.Open. said is the other person's answer, which a later block or unblock
+// recordDirectOpen applies Directs.Open. said is the other person's answer, which a later block or unblock
 // overrules.
-func (o *oracle) opened(t *talk, me, other string, said *pb.CheckDirectAccessResponse) {
+func (o *oracle) recordDirectOpen(t *conversationModel, me, other string, said *pb.CheckDirectAccessResponse) {
 	side := said.Side
-	if door := t.pair.doors[other]; door.seq > said.Seq {
-		side = door.side
+	if endpoint := t.direct.blocks[other]; endpoint.seq > said.Seq {
+		side = endpoint.side
 	}
-	if t.pair.doors[me].blocked {
+	if t.direct.blocks[me].blocked {
 		o.w.fail("%s: %s has opened it with %s, whom they have blocked", t.ref, me, other)
 	}
-	if t.pair.people == nil {
-		t.pair.people = []string{me, other}
-		t.pair.silent = other
+	if t.direct.people == nil {
+		t.direct.people = []string{me, other}
+		t.direct.silent = other
 		t.join(me, 1)
 		if side != pb.Side_CLOSED {
 			t.join(other, 1)
 		}
 		if said.Asks {
-			t.pair.waits = other
+			t.direct.waits = other
 		}
 		return
 	}
-	o.enter(t, me, pb.Side_SIDE_UNSPECIFIED)
-	t.answers(me)
-	if !t.present(other) && !(said.ByGroup && t.pair.declined[other]) {
-		o.enter(t, other, side)
+	o.openSide(t, me, pb.Side_SIDE_UNSPECIFIED)
+	t.recordParticipation(me)
+	if !t.isMember(other) && !(said.ByGroup && t.direct.declined[other]) {
+		o.openSide(t, other, side)
 	}
 }
 
-// enter opens a side, or asks, if the person has not declined.
-func (o *oracle) enter(t *talk, user string, side pb.Side) {
-	if side == pb.Side_CLOSED || side == pb.Side_ASKED && t.pair.declined[user] {
+// openSide opens a side, or asks, if the person has not declined.
+func (o *oracle) openSide(t *conversationModel, user string, side pb.Side) {
+	if side == pb.Side_CLOSED || side == pb.Side_ASKED && t.direct.declined[user] {
 		return
 	}
-	if !t.present(user) {
+	if !t.isMember(user) {
 		t.members[user] = append(t.members[user], interval{from: o.logs[t.ref] + 1})
-		t.came[user] = o.logs[t.ref]
-		t.hasRead(user, o.logs[t.ref])
+		t.joinedAt[user] = o.logs[t.ref]
+		t.markRead(user, o.logs[t.ref])
 	}
-	t.pair.hidden[user] = false
+	t.direct.hidden[user] = false
 	if side == pb.Side_ASKED {
-		t.pair.waits = user
+		t.direct.waits = user
 	} else {
-		t.opens(user)
+		t.acceptRequest(user)
 	}
 }
 
-// answers applies what somebody does whom the other person may notice from then on.
-func (t *talk) answers(user string) {
-	if t.opens(user); t.present(user) && t.pair.silent == user {
-		t.pair.silent = ""
+// recordParticipation applies what somebody does whom the other person may notice from then on.
+func (t *conversationModel) recordParticipation(user string) {
+	if t.acceptRequest(user); t.isMember(user) && t.direct.silent == user {
+		t.direct.silent = ""
 	}
 }
 
-// opens ends a request to somebody who is there.
-func (t *talk) opens(user string) {
-	if t.present(user) && t.pair.other(user) != "" {
-		t.pair.declined[user] = false
-		if t.pair.waits == user {
-			t.pair.waits = ""
+// acceptRequest ends a request to somebody who is there.
+func (t *conversationModel) acceptRequest(user string) {
+	if t.isMember(user) && t.direct.other(user) != "" {
+		t.direct.declined[user] = false
+		if t.direct.waits == user {
+			t.direct.waits = ""
 		}
 	}
 }
 
-// close closes a side. What was sent until now stays readable.
-func (o *oracle) close(t *talk, user string) {
-	t.pair.closed = true
+// closeSide closes a side. What was sent until now stays readable.
+func (o *oracle) closeSide(t *conversationModel, user string) {
+	t.direct.closed = true
 	all := t.members[user]
 	last := &all[len(all)-1]
 	switch last.through = o.logs[t.ref]; {
@@ -176,39 +176,39 @@ func (o *oracle) close(t *talk, user string) {
 	}
 }
 
-func (o *oracle) shut(t *talk, user string, req *pb.SetDirectBlockedRequest) {
-	if t.pair.doors[user].seq >= req.Seq {
+func (o *oracle) recordBlock(t *conversationModel, user string, req *pb.SetDirectBlockedRequest) {
+	if t.direct.blocks[user].seq >= req.Seq {
 		return
 	}
-	t.pair.doors[user] = shut{req.Seq, req.Blocked, req.Side}
-	switch asked := t.pair.waits == user; {
-	case t.pair.people == nil || t.present(user) != req.Blocked:
+	t.direct.blocks[user] = blockState{req.Seq, req.Blocked, req.Side}
+	switch asked := t.direct.waits == user; {
+	case t.direct.people == nil || t.isMember(user) != req.Blocked:
 	case req.Blocked:
-		o.close(t, user)
-		t.pair.hidden[user] = asked
+		o.closeSide(t, user)
+		t.direct.hidden[user] = asked
 	case asked || len(t.members[user]) == 0:
-		o.enter(t, user, req.Side)
+		o.openSide(t, user, req.Side)
 	default:
-		o.enter(t, user, pb.Side_SIDE_UNSPECIFIED)
+		o.openSide(t, user, pb.Side_SIDE_UNSPECIFIED)
 	}
 }
 
-func (o *oracle) declined(t *talk, user string) {
-	if t.present(user) {
-		if t.pair.waits != user {
+func (o *oracle) recordDecline(t *conversationModel, user string) {
+	if t.isMember(user) {
+		if t.direct.waits != user {
 			o.w.fail("%s: %s has declined a conversation that is no request", t.ref, user)
 		}
-		t.pair.declined[user] = true
-		o.close(t, user)
+		t.direct.declined[user] = true
+		o.closeSide(t, user)
 	} else {
-		t.discards(user)
+		t.discardHistory(user)
 	}
-	t.pair.hidden[user] = true
+	t.direct.hidden[user] = true
 }
 
-// discards leaves somebody only the first event, if they could read that.
-func (t *talk) discards(user string) {
-	if !t.within(user, 1) {
+// discardHistory leaves somebody only the first event, if they could read that.
+func (t *conversationModel) discardHistory(user string) {
+	if !t.inReadableRange(user, 1) {
 		delete(t.members, user)
 		return
 	}
@@ -219,79 +219,79 @@ func (t *talk) discards(user string) {
 	all[0] = interval{from: 1, through: 1}
 }
 
-// cleared removes everything so far from those who are there. Others keep what they could read.
-func (o *oracle) cleared(t *talk) {
+// recordClear removes everything so far from those who are there. Others keep what they could read.
+func (o *oracle) recordClear(t *conversationModel) {
 	kept := uint64(0)
 	for user, all := range t.members {
-		if !t.present(user) {
-			kept = o.last(t, user)
+		if !t.isMember(user) {
+			kept = o.lastReadable(t, user)
 			continue
 		}
 		for i := range all {
 			all[i] = interval{from: 2, through: 1}
 		}
 		all[len(all)-1] = interval{from: o.logs[t.ref] + 1}
-		t.came[user] = o.logs[t.ref]
-		t.hasRead(user, o.logs[t.ref])
+		t.joinedAt[user] = o.logs[t.ref]
+		t.markRead(user, o.logs[t.ref])
 	}
-	t.pair.clearing = &kept
+	t.direct.clearing = &kept
 }
 
-// signalled returns a function that checks who receives the signals of a direct conversation.
-func (o *oracle) signalled(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+// observeSignals returns a function that checks who receives the signals of a direct conversation.
+func (o *oracle) observeSignals(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c := j.Call()
 	if c == nil || len(out.Signals) == 0 || ref.Kind != pb.Kind_CONVERSATION {
 		return func() {}
 	}
 	return func() {
-		t, me := o.talk(ref), c.Caller.User
+		t, me := o.conversation(ref), c.Caller.User
 		for _, e := range out.Signals {
-			if problem := cmp.Or(t.hushed(me, e), t.wrongMove(e)); problem != "" {
+			if problem := cmp.Or(t.checkDiscreet(me, e), t.checkMove(e)); problem != "" {
 				o.w.fail("%s: %s", ref, problem)
 			}
-			other := t.pair.other(me)
+			other := t.direct.other(me)
 			if other == "" || !slices.Contains(e.Audience.Users, entity.UserNumber(ref.Tenant, other)) {
 				continue
 			}
-			if !t.present(other) || t.pair.waits == me {
+			if !t.isMember(other) || t.direct.waits == me {
 				o.w.fail("%s: %s receives %s of %s: their side is open = %v, and %s has not accepted yet = %v",
-					ref, other, e.Type.Name, me, t.present(other), me, t.pair.waits == me)
+					ref, other, e.Type.Name, me, t.isMember(other), me, t.direct.waits == me)
 			}
 		}
 	}
 }
 
-// wrongPeer describes what a state shows of the other person although the user may not see it, or
+// checkPeer describes what a state shows of the other person although the user may not see it, or
 // returns "".
-func (t *talk) wrongPeer(user string, s *pb.DialogState) string {
-	if other := t.pair.other(user); other != "" && t.pair.waits == other && s.PeerRead+s.PeerDelivered > 0 {
+func (t *conversationModel) checkPeer(user string, s *pb.DialogState) string {
+	if other := t.direct.other(user); other != "" && t.direct.waits == other && s.PeerRead+s.PeerDelivered > 0 {
 		return fmt.Sprintf("it shows how far %s has read, who has not accepted yet", other)
 	}
-	if private := t.privacy.discreet; len(private) > 0 && (private[user] || private[t.pair.other(user)]) && s.PeerRead+s.PeerDelivered > 0 {
-		return fmt.Sprintf("it shows how far %s has read, and one of them is discreet", t.pair.other(user))
+	if private := t.privacy.discreet; len(private) > 0 && (private[user] || private[t.direct.other(user)]) && s.PeerRead+s.PeerDelivered > 0 {
+		return fmt.Sprintf("it shows how far %s has read, and one of them is discreet", t.direct.other(user))
 	}
 	return ""
 }
 
 // sideOf returns the side that a user's dialog must have in the end, and whether there is one.
-func (t *talk) sideOf(user string) (side pb.Side, listed bool) {
-	_, came := t.came[user] // Also if nothing was sent while they were there, so that they can read nothing.
+func (t *conversationModel) sideOf(user string) (side pb.Side, listed bool) {
+	_, came := t.joinedAt[user] // Also if nothing was sent while they were there, so that they can read nothing.
 	switch {
-	case !came && len(t.members[user]) == 0 || t.pair.hidden[user]:
+	case !came && len(t.members[user]) == 0 || t.direct.hidden[user]:
 		return side, false
-	case t.present(user) && t.pair.waits == user && user != "":
+	case t.isMember(user) && t.direct.waits == user && user != "":
 		return pb.Side_ASKED, true
-	case t.present(user):
+	case t.isMember(user):
 		return side, true
 	default:
-		return pb.Side_CLOSED, t.pair.people != nil
+		return pb.Side_CLOSED, t.direct.people != nil
 	}
 }
 
 // emptyRequest reports whether somebody is asked by a person who has not written to them. No list has that dialog.
-func (t *talk) emptyRequest(user string) bool {
-	for seq := range t.said {
-		if t.may(user, seq) {
+func (t *conversationModel) emptyRequest(user string) bool {
+	for seq := range t.messages {
+		if t.mayRead(user, seq) {
 			return false
 		}
 	}
@@ -299,16 +299,16 @@ func (t *talk) emptyRequest(user string) bool {
 	return side == pb.Side_ASKED
 }
 
-// blocks compares the sides with whom people have blocked, when nothing is pending any more.
-func (o *oracle) blocks() string {
+// checkBlocks compares the sides with whom people have blocked, when nothing is pending any more.
+func (o *oracle) checkBlocks() string {
 	for ref, t := range o.conversations {
-		for _, user := range t.pair.people {
-			other := t.pair.other(user)
+		for _, user := range t.direct.people {
+			other := t.direct.other(user)
 			blocked := o.blocked[entity.User(ref.Tenant, user)][other]
-			if blocked && t.present(user) {
+			if blocked && t.isMember(user) {
 				return fmt.Sprintf("%s: %s still receives what %s writes, whom they have blocked", ref, user, other)
 			}
-			if blocked != t.pair.doors[user].blocked {
+			if blocked != t.direct.blocks[user].blocked {
 				return fmt.Sprintf("%s: it was never told whom %s has blocked", ref, user)
 			}
 		}
@@ -316,13 +316,13 @@ func (o *oracle) blocks() string {
 	return ""
 }
 
-// lists are the requests that together return all dialogs of a user.
-func lists() []*pb.ListDialogsRequest {
+// dialogListRequests are the requests that together return all dialogs of a user.
+func dialogListRequests() []*pb.ListDialogsRequest {
 	return []*pb.ListDialogsRequest{{}, {Archived: true}, {Hidden: true}, {Requests: true}}
 }
 
-// wrongSides describes a dialog in the wrong list, or returns "".
-func wrongSides(req *pb.ListDialogsRequest, items []*pb.DialogItem) string {
+// checkSides describes a dialog in the wrong list, or returns "".
+func checkSides(req *pb.ListDialogsRequest, items []*pb.DialogItem) string {
 	for _, item := range items {
 		if req.Requests != (item.Side == pb.Side_ASKED) {
 			return cmp.Or(item.Peer, "somebody") + " is among the requests, or not, although their side says otherwise"

@@ -8,10 +8,10 @@ import (
 	"kith/actors/pb"
 )
 
-// wrongFed checks that a feed has only posts that its reader may read, each once, and the latest first.
-func (o *oracle) wrongFed(c *entity.Call, posts []*pb.PostItem) string {
+// checkHomeFeed checks that a feed has only posts that its reader may read, each once, and the latest first.
+func (o *oracle) checkHomeFeed(c *entity.Call, posts []*pb.PostItem) string {
 	for i, post := range posts {
-		if problem := o.talk(entity.Conversation(c.To.Tenant, post.ConversationId)).wrongPost(c.Caller.User, post); problem != "" {
+		if problem := o.conversation(entity.Conversation(c.To.Tenant, post.ConversationId)).checkPost(c.Caller.User, post); problem != "" {
 			return problem
 		}
 		if slices.ContainsFunc(posts[:i], func(p *pb.PostItem) bool { return p.ConversationId == post.ConversationId && p.Seq <= post.Seq }) {
@@ -21,46 +21,46 @@ func (o *oracle) wrongFed(c *entity.Call, posts []*pb.PostItem) string {
 	return ""
 }
 
-// wrongFound checks that nothing is found that is hidden from the caller.
-func (o *oracle) wrongFound(c *entity.Call, all []*pb.DiscoveryItem) string {
+// checkDiscovery checks that nothing is found that is hidden from the caller.
+func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string {
 	tenant, user := c.To.Tenant, c.Caller.User
 	for _, found := range all {
 		if owner := found.Person.GetUserId(); owner != "" {
-			if !o.lets(tenant, owner, user, true) {
+			if !o.mayReach(tenant, owner, user, true) {
 				return "it has the page of a minor, or across a block"
 			}
 			continue
 		}
-		switch t := o.talk(entity.Conversation(tenant, found.ConversationId)); {
-		case t.dissolved != 0 || t.forum.frozen || t.forum.barred[c.Caller.Number]:
+		switch t := o.conversation(entity.Conversation(tenant, found.ConversationId)); {
+		case t.dissolved != 0 || t.posts.frozen || t.posts.banned[c.Caller.Number]:
 			return fmt.Sprintf("%s was dissolved, or has banned them", t.ref)
-		case !t.channel && (!t.forum.tribe || t.forum.visibility == pb.Conversation_HIDDEN):
+		case !t.channel && (!t.posts.tribe || t.posts.visibility == pb.Conversation_HIDDEN):
 			return fmt.Sprintf("%s is hidden", t.ref)
-		case found.Seq != 0 && (t.kind(found.Seq) != pb.Readers_PUBLIC || !t.reads(user, found.Seq)):
+		case found.Seq != 0 && (t.audienceKind(found.Seq) != pb.Readers_PUBLIC || !t.mayReadPost(user, found.Seq)):
 			return fmt.Sprintf("post %d of %s is not public, or not for them", found.Seq, t.ref)
 		}
 	}
 	return ""
 }
 
-// discover plans that somebody lists their page, and gets recommendations. Random calls seldom come after a consent.
-func (d *driver) discover() {
-	who := d.signer(d.pick(people...))
+// planDiscovery plans that somebody lists their page, and gets recommendations. Random calls seldom come after a consent.
+func (d *driver) planDiscovery() {
+	who := d.signInCaller(d.pick(userIDs...))
 	for _, req := range []entity.Message{
 		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
 		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
 		&pb.RecommendRequest{District: "851fb467fffffff"}, &pb.DismissRecommendedRequest{ConversationId: 7},
 		&pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},
 	} {
-		d.planned = append(d.planned, d.own(who, req))
+		d.planned = append(d.planned, d.ownCall(who, req))
 	}
 }
 
-// browse lets somebody read their feed, and look at all that can be found.
-func (d *driver) browse(me entity.Caller) {
+// readFeedAndDiscovery lets somebody read their feed, and look at all that can be found.
+func (d *driver) readFeedAndDiscovery(me entity.Caller) {
 	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}} {
-		c := d.own(me, req)
-		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To))
-		d.w.check.oracle.answer(c, entity.Result{Reply: out.Reply, Err: out.Err})
+		c := d.ownCall(me, req)
+		out := d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To))
+		d.w.check.oracle.checkQueryReply(c, entity.Result{Reply: out.Reply, Err: out.Err})
 	}
 }

@@ -14,13 +14,13 @@ import (
 	"kith/internal/export"
 )
 
-// export makes the copy of somebody's data, and compares its messages with what they may read.
-func (d *driver) export(who entity.Caller) {
+// checkExport makes the copy of somebody's data, and compares its messages with what they may read.
+func (d *driver) checkExport(who entity.Caller) {
 	w := d.w
 	var out bytes.Buffer
 	err := export.Archive{Who: who, Language: "en", At: w.core.Now(), Source: func(look func(v *entity.View)) error {
 		view := w.db.Snapshot()
-		out := w.reg.WithView(view, who, w.check.asker(who.Ref()), look)
+		out := w.reg.WithView(view, who, w.check.queryEnv(who.Ref()), look)
 		if err := view.Close(); err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (d *driver) export(who entity.Caller) {
 		w.fail("the copy for %s: %w", who.User, err)
 		return
 	}
-	if w.check.blind {
+	if w.check.oracleOff {
 		return
 	}
 	for ref, t := range w.check.oracle.conversations {
@@ -62,17 +62,17 @@ func (d *driver) export(who entity.Caller) {
 
 // readableBy returns the messages that the copy for a user must have, as messagesIn does. Of a protected
 // conversation, it has only the words of the user.
-func (t *talk) readableBy(user string) (all []string) {
-	if t.forum.post != 0 && t.numbers[user] == 0 { // They have neither written nor liked a comment here.
+func (t *conversationModel) readableBy(user string) (all []string) {
+	if t.posts.post != 0 && t.numbers[user] == 0 { // They have neither written nor liked a comment here.
 		return nil
 	}
-	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
-		if t.may(user, seq) && !t.gone[seq] {
-			text := t.text(user, seq).GetText().GetText()
-			if t.binds(user) && t.said[seq].by != user {
+	for _, seq := range slices.Sorted(maps.Keys(t.messages)) {
+		if t.mayRead(user, seq) && !t.expired[seq] {
+			text := t.visibleContent(user, seq).GetText().GetText()
+			if t.protectedFor(user) && t.messages[seq].by != user {
 				text = ""
 			}
-			all = append(all, fmt.Sprintf("%d %v %s", seq, t.said[seq].content == nil, text))
+			all = append(all, fmt.Sprintf("%d %v %s", seq, t.messages[seq].content == nil, text))
 		}
 	}
 	return all

@@ -14,21 +14,21 @@ import (
 	"kith/actors/pb"
 )
 
-// fileWait is the time after which files that nobody has sent or opened are deleted.
-const fileWait = time.Hour
+// unusedFileTTL is the time after which files that nobody has sent or opened are deleted.
+const unusedFileTTL = time.Hour
 
 // An upload is a file that somebody has begun.
 type upload struct {
-	by      entity.Caller
-	ref     string
-	once    bool // it is sent only as a picture that opens once
-	planned bool // the rest of its upload
-	unsent  bool // it is complete, and nothing is planned for it yet
-	deleted bool // by its owner or the scanner
+	by       entity.Caller
+	ref      string
+	viewOnce bool // it is sent only as a picture that opens once
+	planned  bool // the rest of its upload
+	unsent   bool // it is complete, and nothing is planned for it yet
+	deleted  bool // by its owner or the scanner
 }
 
-// A depot knows the files and objects that durably exist.
-type depot struct {
+// A fileModel knows the files and objects that durably exist.
+type fileModel struct {
 	uploads  []*upload
 	unopened []*entity.Event // new pictures that open once
 	albums   []album
@@ -38,8 +38,8 @@ type depot struct {
 	overtaken map[entity.Ref]bool
 }
 
-// noted returns what an outcome means for the depot when it is durable. Its writes are not in rows yet.
-func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+// observeStep returns what an outcome means for the depot when it is durable. Its writes are not in rows yet.
+func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	late := false
 	if j.IsTell() {
 		use, ok := j.Tell().Call.Req.(*pb.UseFileRequest)
@@ -67,17 +67,17 @@ func (p *depot) noted(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outc
 			}
 		}
 		if call != nil {
-			p.called(call, reply)
-			p.collected(call, reply)
+			p.recordCall(call, reply)
+			p.recordAlbumCall(call, reply)
 		}
 	}
 }
 
-func (p *depot) called(call *entity.Call, reply proto.Message) {
+func (p *fileModel) recordCall(call *entity.Call, reply proto.Message) {
 	deleted, complete := "", ""
 	switch req := call.Req.(type) {
 	case *pb.BeginFileRequest:
-		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, once: req.Name == "once"})
+		p.uploads = append(p.uploads, &upload{by: call.Caller, ref: reply.(*pb.BeginFileResponse).Ref, viewOnce: req.Name == "once"})
 	case *pb.FinishFileRequest:
 		complete = req.Ref
 	case *pb.DeleteFileRequest:
@@ -101,98 +101,98 @@ func hasFile(rows *Model, owner entity.Ref, id uint64) bool {
 	})
 }
 
-// share plans that a member of a conversation begins an upload.
-func (d *driver) share() {
-	if all := d.talks(); len(all) > 0 {
-		d.talk = all[d.w.rng.IntN(len(all))]
+// planUpload plans that a member of a conversation begins an upload.
+func (d *driver) planUpload() {
+	if all := d.conversations(); len(all) > 0 {
+		d.conv = all[d.w.rng.IntN(len(all))]
 		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png", "b.png")})
 		d.pause()
 	}
 }
 
-// shareOn plans what follows as soon as it can, before hours have passed: the gateway completes an upload and
+// planUploadSteps plans what follows as soon as it can, before hours have passed: the gateway completes an upload and
 // its owner sends it, and others open it if it opens once.
-func (d *driver) shareOn() {
-	p := &d.w.check.depot
+func (d *driver) planUploadSteps() {
+	p := &d.w.check.files
 	for _, e := range p.unopened {
-		if d.talk = d.w.check.oracle.conversations[e.Ref]; d.talk != nil {
-			d.open(e.Seq)
+		if d.conv = d.w.check.oracle.conversations[e.Ref]; d.conv != nil {
+			d.planOpenViewOnce(e.Seq)
 		}
 	}
 	p.unopened = nil
-	d.collect()
+	d.planAlbumActions()
 	for _, u := range p.uploads {
 		if !u.planned {
 			u.planned = true
-			d.complete(u)
+			d.planFinishUpload(u)
 		}
 		if u.unsent {
 			u.unsent = false
-			d.send(u)
+			d.planSendFile(u)
 		}
 	}
-	if len(d.planned) > 0 && !d.one(4) {
+	if len(d.planned) > 0 && !d.oneIn(4) {
 		d.pause()
 	}
 }
 
-// open plans that everybody in the conversation opens a picture.
-func (d *driver) open(seq uint64) {
-	ref := d.talk.ref
-	for _, user := range people {
-		if who := entity.UserCaller(ref.Tenant, user, d.pick(devices...)); d.talk.present(user) {
+// planOpenViewOnce plans that everybody in the conversation opens a picture.
+func (d *driver) planOpenViewOnce(seq uint64) {
+	ref := d.conv.ref
+	for _, user := range userIDs {
+		if who := entity.UserCaller(ref.Tenant, user, d.pick(devices...)); d.conv.isMember(user) {
 			d.planOwn(who, &pb.OpenableRequest{ConversationId: ref.ID, Seq: seq})
 			d.planOwn(who, &pb.OpenOnceRequest{ConversationId: ref.ID, Seq: seq})
 		}
 	}
 }
 
-func (d *driver) complete(u *upload) {
+func (d *driver) planFinishUpload(u *upload) {
 	d.planOwn(u.by, &pb.FileProgressRequest{Ref: u.ref, Received: 4})
-	if d.one(8) {
+	if d.oneIn(8) {
 		return
 	}
-	d.planOwn(u.by, finished(u.ref, d.pick("one content", "another")))
+	d.planOwn(u.by, finishRequest(u.ref, d.pick("one content", "another")))
 }
 
-func (d *driver) send(u *upload) {
-	if d.one(2) {
-		d.planOwn(u.by, &pb.RecordScanRequest{Ref: u.ref, Refused: d.one(8)})
+func (d *driver) planSendFile(u *upload) {
+	if d.oneIn(2) {
+		d.planOwn(u.by, &pb.RecordScanRequest{Ref: u.ref, Refused: d.oneIn(8)})
 	}
-	for _, t := range d.talks() {
-		if t.ref.Tenant == u.by.Tenant && t.present(u.by.User) && !d.one(3) {
-			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.picture(d.text("request_id"))})
-			if t.forum.tribe && !u.once {
+	for _, t := range d.conversations() {
+		if t.ref.Tenant == u.by.Tenant && t.isMember(u.by.User) && !d.oneIn(3) {
+			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.imageContent(d.text("request_id"))})
+			if t.posts.tribe && !u.viewOnce {
 				d.planOwn(u.by, &pb.ChangeTribeRequest{ConversationId: t.ref.ID, Cover: &u.ref})
 			}
 		}
 	}
-	d.addToAlbums(u)
+	d.planAddToAlbums(u)
 	switch name := "Somebody"; {
-	case d.one(4):
+	case d.oneIn(4):
 		d.planOwn(u.by, &pb.DeleteFileRequest{Ref: u.ref})
-	case d.one(3) && !u.once:
+	case d.oneIn(3) && !u.viewOnce:
 		d.planOwn(u.by, &pb.ChangeProfileRequest{FirstName: &name, Avatar: &u.ref})
 	}
 }
 
 func (d *driver) planOwn(who entity.Caller, req proto.Message) {
-	d.planned = append(d.planned, d.own(who, req))
+	d.planned = append(d.planned, d.ownCall(who, req))
 }
 
-func finished(ref, content string) *pb.FinishFileRequest {
+func finishRequest(ref, content string) *pb.FinishFileRequest {
 	return &pb.FinishFileRequest{Ref: ref, Hash: []byte(content), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: "image/png", Bytes: 9}}
 }
 
-// picture returns a content with the file, as the server completes it.
-func (u *upload) picture(caption string) *pb.Content {
-	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: u.ref, Mime: "image/png", Bytes: 9}, Caption: caption, Once: u.once}}}
+// imageContent returns a content with the file, as the server completes it.
+func (u *upload) imageContent(caption string) *pb.Content {
+	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: u.ref, Mime: "image/png", Bytes: 9}, Caption: caption, Once: u.viewOnce}}}
 }
 
 // latestUpload returns one of the last files of the next caller, sometimes that of somebody else, or nil.
 func (d *driver) latestUpload() *upload {
-	for _, u := range slices.Backward(d.w.check.depot.uploads) {
-		if u.by.Ref() == d.by && !d.one(3) || d.one(32) {
+	for _, u := range slices.Backward(d.w.check.files.uploads) {
+		if u.by.Ref() == d.by && !d.oneIn(3) || d.oneIn(32) {
 			return u
 		}
 	}
@@ -202,26 +202,26 @@ func (d *driver) latestUpload() *upload {
 // compareFiles checks, when all waiting is over, that exactly those files exist that a message, a scheduled one
 // or a profile names, and exactly those objects that these files need.
 func (d *driver) compareFiles() {
-	w, p := d.w, &d.w.check.depot
-	for _, wait := range []time.Duration{fileWait, time.Minute, time.Minute, time.Minute} {
-		w.pass(wait)
+	w, p := d.w, &d.w.check.files
+	for _, wait := range []time.Duration{unusedFileTTL, time.Minute, time.Minute, time.Minute} {
+		w.advance(wait)
 		w.sweep()
 		w.settle()
 	}
 	needed := map[string]bool{}
 	for _, u := range p.uploads {
 		query := func(req proto.Message) entity.Outcome {
-			c := d.own(u.by, req)
-			return w.reg.Query(w.check.durable, c, w.check.asker(c.To))
+			c := d.ownCall(u.by, req)
+			return w.reg.Query(w.check.durable, c, w.check.queryEnv(c.To))
 		}
-		exists, carried := query(&pb.UploadRequest{Ref: u.ref}).Err == nil, !u.once && d.carried(u.ref)
+		exists, carried := query(&pb.UploadRequest{Ref: u.ref}).Err == nil, !u.viewOnce && d.isReferenced(u.ref)
 		found, _ := query(&pb.LocateFileRequest{File: &pb.FilePlace{Ref: u.ref}}).Reply.(*pb.LocateFileResponse)
 		switch {
 		case exists && !carried:
 			w.fail("the file %s of %s is kept, although nothing carries it", u.ref, u.by.User)
 		case found != nil && !p.objects[found.Object]:
 			w.fail("the object of the file %s of %s was discarded", u.ref, u.by.User)
-		case found == nil && carried && !u.deleted && !p.overtaken[u.by.Ref()] && !w.check.blind:
+		case found == nil && carried && !u.deleted && !p.overtaken[u.by.Ref()] && !w.check.oracleOff:
 			w.fail("the file %s of %s is gone, although something carries it", u.ref, u.by.User)
 		}
 		needed[found.GetObject()] = true
@@ -233,8 +233,8 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// carried reports whether a message, a scheduled one, a profile, a cover, a report or an album has a ref.
-func (d *driver) carried(ref string) bool {
+// isReferenced reports whether a message, a scheduled one, a profile, a cover, a report or an album has a ref.
+func (d *driver) isReferenced(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
 		if !bytes.Contains(rows.rows[key], []byte(ref)) {
@@ -245,19 +245,19 @@ func (d *driver) carried(ref string) bool {
 	})
 }
 
-// confideFile makes somebody send a file whose name is the canary to all their conversations.
-func (d *driver) confideFile(who entity.Caller) {
-	p, before := &d.w.check.depot, len(d.w.check.depot.uploads)
+// writeCanaryFile makes somebody send a file whose name is the canary to all their conversations.
+func (d *driver) writeCanaryFile(who entity.Caller) {
+	p, before := &d.w.check.files, len(d.w.check.files.uploads)
 	d.submit(who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9, Name: canary})
 	if d.w.settle(); len(p.uploads) == before {
 		return
 	}
 	u := p.uploads[len(p.uploads)-1]
 	u.planned = true
-	d.submit(who, "Files.Finish", finished(u.ref, canary))
+	d.submit(who, "Files.Finish", finishRequest(u.ref, canary))
 	d.w.settle()
-	for _, t := range d.talks() {
-		if t.ref.Tenant == who.Tenant && t.present(who.User) {
+	for _, t := range d.conversations() {
+		if t.ref.Tenant == who.Tenant && t.isMember(who.User) {
 			document := &pb.Content{Type: &pb.Content_File{File: &pb.File{Media: &pb.Media{Ref: u.ref}}}}
 			d.submit(who, "Messages.Send", &pb.SendRequest{ConversationId: t.ref.ID, Content: document})
 		}

@@ -15,20 +15,20 @@ const (
 	phoneNumbers = uint64(4)
 )
 
-// meet plans what two people decide about their friendship, so that much of it is in progress at
+// planFriendship plans what two people decide about their friendship, so that much of it is in progress at
 // once. Random calls seldom name the same two people.
-func (d *driver) meet() {
+func (d *driver) planFriendship() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	pair := d.shuffled()[:2]
+	pair := d.shuffledUsers()[:2]
 	decide := func(who int, name string) {
 		method := d.w.reg.ByName(name)
-		d.try(method.Feature)
+		d.useHints(method.Feature)
 		req := method.New()
 		d.fill(req.ProtoReflect(), 0)
-		if ask, ok := req.(*pb.SendFriendRequest); ok && !d.one(4) {
+		if ask, ok := req.(*pb.SendFriendRequest); ok && !d.oneIn(4) {
 			ask.Answers = nil // Most people ask no questions.
 		}
 		if about := req.ProtoReflect().Descriptor().Fields().ByName("user_id"); about != nil {
@@ -52,14 +52,14 @@ func (d *driver) meet() {
 	decide(who, "Privacy.Block")
 }
 
-// exchange plans that two people import an address book in which everybody is, and that one of them
+// planContactImport plans that two people import an address book in which everybody is, and that one of them
 // then wants it to be deleted. Random calls seldom come after a consent.
-func (d *driver) exchange() {
+func (d *driver) planContactImport() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	pair := d.shuffled()[:2]
+	pair := d.shuffledUsers()[:2]
 	book := &pb.ImportContactsRequest{}
 	for n := range phoneNumbers {
 		book.Contacts = append(book.Contacts, &pb.PhoneContact{PhoneNumber: fmt.Sprint("+", firstNumber+n), FirstName: d.pick("Ann", "Mum")})
@@ -84,7 +84,7 @@ func (d *driver) compareFriends() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := w.core.Tenant(name)
 		friends, blocked := map[[2]string]bool{}, map[[2]string]bool{}
-		for _, user := range people {
+		for _, user := range userIDs {
 			caller := entity.UserCaller(tenant, user, "")
 			ask := func(method string, learn func(entity.Result)) {
 				m := w.reg.ByName(method)

@@ -20,27 +20,27 @@ import (
 // The oracle gives out the seats of meetups itself, from what people have asked for, and checks each notice that somebody has
 // moved up. Only the times of dates are read from rows: dates_test.go is about them.
 
-// A meetup is what the oracle knows about one.
-type meetup struct {
+// A meetupModel is what the oracle knows about one.
+type meetupModel struct {
 	seats, guests      uint32
 	title, description string
 	dates              []*pb.Meetup_Date
-	lists              map[uint32][]*comer // by date, in the order of the answers
-	rushes             int                 // how often the driver has sent everybody there
-	over               map[uint32]bool     // dates that have ended at some time, whatever the clock says now
+	lists              map[uint32][]*attendee // by date, in the order of the answers
+	rsvpRounds         int                    // how often the driver has sent everybody there
+	over               map[uint32]bool        // dates that have ended at some time, whatever the clock says now
 }
 
-// A comer is somebody who has a seat, or waits for one.
-type comer struct {
-	user    string
-	guests  uint32
-	waits   bool
-	wasShut bool // for a while they could not come
+// A attendee is somebody who has a seat, or waits for one.
+type attendee struct {
+	user        string
+	guests      uint32
+	waitlisted  bool
+	wasExcluded bool // for a while they could not come
 }
 
-// gathered returns a function that learns from a Step and checks it. It runs after those for the events.
-func (o *oracle) gathered(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
-	c, reply, writes := talked(ref, j, out), out.Reply, out.Writes
+// observeMeetups returns a function that learns from a Step and checks it. It runs after those for the events.
+func (o *oracle) observeMeetups(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
+	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
 	var seated []*pb.NotifyOfPostRequest
 	for _, tell := range out.Tells {
 		if notice, ok := tell.Call.Req.(*pb.NotifyOfPostRequest); ok && notice.Why == pb.PostNotice_SEATED {
@@ -49,177 +49,179 @@ func (o *oracle) gathered(ref entity.Ref, j *host.Job, now time.Time, out *entit
 	}
 	return func() {
 		t := o.conversations[ref]
-		if t == nil || !t.forum.tribe {
+		if t == nil || !t.posts.tribe {
 			return
 		}
 		if c != nil {
-			t.organised(c, reply)
+			t.recordMeetupCall(c, reply)
 		}
-		t.dated(writes, now)
+		t.recordMeetupDates(writes, now)
 		for _, n := range seated {
-			if g := t.forum.meetups[n.Seq]; g != nil && !g.over[n.Date] && !g.movesUp(n.Date, n.UserId) {
+			if g := t.posts.meetups[n.Seq]; g != nil && !g.over[n.Date] && !g.promote(n.Date, n.UserId) {
 				o.w.fail("%s: %s moves up in meetup %d, although others come first or there is no room", ref, n.UserId, n.Seq)
 			}
 		}
 		if answered, ok := reply.(*pb.AnswerMeetupResponse); ok && c != nil {
 			req := c.Req.(*pb.AnswerMeetupRequest)
-			if problem := t.forum.meetups[req.Seq].wrongAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
+			if problem := t.posts.meetups[req.Seq].checkAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
 				o.w.fail("%s: the answer of %s for meetup %d: %s", ref, c.Caller.User, req.Seq, problem)
 			}
 		}
-		for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
-			g := t.forum.meetups[seq]
-			if slices.ContainsFunc(slices.Collect(maps.Keys(g.lists)), func(date uint32) bool { return g.comes(date) && !g.fits(date, 0) }) {
+		for _, seq := range slices.Sorted(maps.Keys(t.posts.meetups)) {
+			g := t.posts.meetups[seq]
+			if slices.ContainsFunc(slices.Collect(maps.Keys(g.lists)), func(date uint32) bool { return g.isUpcoming(date) && !g.fits(date, 0) }) {
 				o.w.fail("%s: meetup %d has given out more than its %d seats", ref, seq, g.seats)
 			}
 		}
 	}
 }
 
-// organised learns from a command.
-func (t *talk) organised(c *entity.Call, reply proto.Message) {
-	all := t.forum.meetups
+// recordMeetupCall learns from a command.
+func (t *conversationModel) recordMeetupCall(c *entity.Call, reply proto.Message) {
+	all := t.posts.meetups
 	switch req := c.Req.(type) {
 	case *pb.CreateMeetupRequest:
-		all[reply.(*pb.CreateMeetupResponse).Seq] = &meetup{
-			seats: req.Seats, guests: req.Guests, title: req.Title, description: req.Description, lists: map[uint32][]*comer{}, over: map[uint32]bool{},
+		all[reply.(*pb.CreateMeetupResponse).Seq] = &meetupModel{
+			seats: req.Seats, guests: req.Guests, title: req.Title, description: req.Description, lists: map[uint32][]*attendee{}, over: map[uint32]bool{},
 		}
 	case *pb.ChangeMeetupRequest:
 		g := all[req.Seq]
 		g.seats, g.guests = *cmp.Or(req.Seats, &g.seats), *cmp.Or(req.Guests, &g.guests)
 		g.title, g.description = *cmp.Or(req.Title, &g.title), *cmp.Or(req.Description, &g.description)
-		t.said[req.Seq].content = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{
+		t.messages[req.Seq].content = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{
 			Text:     strings.TrimSpace(g.title + "\n" + g.description),
 			Entities: []*pb.TextEntity{{Type: "meetup", Length: uint32(len(utf16.Encode([]rune(g.title))))}},
 		}}}
 	case *pb.AnswerMeetupRequest:
-		all[req.Seq].answered(max(1, req.Date), c.Caller.User, req)
+		all[req.Seq].recordRSVP(max(1, req.Date), c.Caller.User, req)
 	case *pb.RemoveAttendeeRequest:
-		all[req.Seq].answered(max(1, req.Date), req.UserId, nil)
+		all[req.Seq].recordRSVP(max(1, req.Date), req.UserId, nil)
 	}
 }
 
-func (g *meetup) answered(date uint32, user string, req *pb.AnswerMeetupRequest) {
+func (g *meetupModel) recordRSVP(date uint32, user string, req *pb.AnswerMeetupRequest) {
 	switch own := g.find(date, user); {
 	case req.GetState() != pb.Attendance_GOING:
-		g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return c == own })
+		g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *attendee) bool { return c == own })
 	case own != nil:
 		own.guests = req.Guests
 	default:
-		g.lists[date] = append(g.lists[date], &comer{user: user, guests: req.Guests, waits: len(g.waiting(date)) > 0 || !g.fits(date, 1+req.Guests)})
+		g.lists[date] = append(g.lists[date], &attendee{user: user, guests: req.Guests, waitlisted: len(g.waitlist(date)) > 0 || !g.fits(date, 1+req.Guests)})
 	}
 }
 
-// dated learns the dates, and forgets those that are over, meetups that are gone, and people who have left.
-func (t *talk) dated(writes []entity.Write, now time.Time) {
+// recordMeetupDates learns the dates, and forgets those that are over, meetups that are gone, and people who have left.
+func (t *conversationModel) recordMeetupDates(writes []entity.Write, now time.Time) {
 	for _, w := range writes {
 		row := &pb.Meetup{}
 		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Meetup" && w.End == nil && w.Val != nil && row.UnmarshalVT(w.Val) == nil {
-			if g := t.forum.meetups[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
+			if g := t.posts.meetups[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
 				g.dates = row.Dates
 			}
 		} else if table == "MeetupAnswer" && w.End == nil && w.Val == nil {
-			t.dropped(w.Key)
+			t.recordDeletedRSVP(w.Key)
 		}
 	}
-	maps.DeleteFunc(t.forum.meetups, func(seq uint64, _ *meetup) bool { return !t.stands(seq) })
-	for seq, g := range t.forum.meetups {
+	maps.DeleteFunc(t.posts.meetups, func(seq uint64, _ *meetupModel) bool { return !t.exists(seq) })
+	for seq, g := range t.posts.meetups {
 		for i, d := range g.dates {
 			date := uint32(i + 1)
 			g.over[date] = g.over[date] || d.EndsAt <= now.UnixMilli()
-			g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return !t.present(c.user) })
+			g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *attendee) bool { return !t.isMember(c.user) })
 			for _, c := range g.lists[date] {
-				c.wasShut = c.wasShut || !t.mayCome(c.user, seq)
+				c.wasExcluded = c.wasExcluded || !t.mayAttend(c.user, seq)
 			}
 		}
 	}
 }
 
-// mayCome reports whether somebody can have a seat. A moderator reads a meetup past a block, but cannot.
-func (t *talk) mayCome(user string, seq uint64) bool {
-	return t.reads(user, seq) && t.oracle.lets(t.ref.Tenant, t.said[seq].by, user, false)
+// mayAttend reports whether somebody can have a seat. A moderator reads a meetup past a block, but cannot.
+func (t *conversationModel) mayAttend(user string, seq uint64) bool {
+	return t.mayReadPost(user, seq) && t.oracle.mayReach(t.ref.Tenant, t.messages[seq].by, user, false)
 }
 
-// dropped learns that an answer was deleted. Somebody who may not come any more can lose theirs at any time.
-func (t *talk) dropped(row []byte) {
+// recordDeletedRSVP learns that an answer was deleted. Somebody who may not come any more can lose theirs at any time.
+func (t *conversationModel) recordDeletedRSVP(row []byte) {
 	const keyBytes = 4 + 8 + 4
 	key, _ := pb.MeetupAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
-	if g := t.forum.meetups[key.Seq]; g != nil {
-		g.lists[key.Date] = slices.DeleteFunc(g.lists[key.Date], func(c *comer) bool {
-			return t.numbers[c.user] == key.Member && (c.wasShut || !t.mayCome(c.user, key.Seq))
+	if g := t.posts.meetups[key.Seq]; g != nil {
+		g.lists[key.Date] = slices.DeleteFunc(g.lists[key.Date], func(c *attendee) bool {
+			return t.numbers[c.user] == key.Member && (c.wasExcluded || !t.mayAttend(c.user, key.Seq))
 		})
 	}
 }
 
-// movesUp gives somebody a seat, and reports whether it was their turn.
-func (g *meetup) movesUp(date uint32, user string) bool {
-	next := g.due(date)
+// promote gives somebody a seat, and reports whether it was their turn.
+func (g *meetupModel) promote(date uint32, user string) bool {
+	next := g.nextToPromote(date)
 	if next == nil || next.user != user {
 		return false
 	}
-	next.guests, next.waits = min(next.guests, g.guests), false
+	next.guests, next.waitlisted = min(next.guests, g.guests), false
 	return true
 }
 
-// due returns the first who waits if there is room for them.
-func (g *meetup) due(date uint32) *comer {
-	if all := g.waiting(date); len(all) > 0 && g.fits(date, 1+min(all[0].guests, g.guests)) {
+// nextToPromote returns the first who waits if there is room for them.
+func (g *meetupModel) nextToPromote(date uint32) *attendee {
+	if all := g.waitlist(date); len(all) > 0 && g.fits(date, 1+min(all[0].guests, g.guests)) {
 		return all[0]
 	}
 	return nil
 }
 
-func (g *meetup) comes(date uint32) bool { return !g.over[date] && !g.dates[date-1].Cancelled }
-
-func (g *meetup) fits(date, more uint32) bool {
-	return g.seats == 0 || g.taken(date)+more <= g.seats
+func (g *meetupModel) isUpcoming(date uint32) bool {
+	return !g.over[date] && !g.dates[date-1].Cancelled
 }
 
-func (g *meetup) taken(date uint32) (seats uint32) {
+func (g *meetupModel) fits(date, more uint32) bool {
+	return g.seats == 0 || g.seatsTaken(date)+more <= g.seats
+}
+
+func (g *meetupModel) seatsTaken(date uint32) (seats uint32) {
 	for _, c := range g.lists[date] {
-		if !c.waits {
+		if !c.waitlisted {
 			seats += 1 + c.guests
 		}
 	}
 	return seats
 }
 
-func (g *meetup) waiting(date uint32) []*comer {
-	return slices.DeleteFunc(slices.Clone(g.lists[date]), func(c *comer) bool { return !c.waits })
+func (g *meetupModel) waitlist(date uint32) []*attendee {
+	return slices.DeleteFunc(slices.Clone(g.lists[date]), func(c *attendee) bool { return !c.waitlisted })
 }
 
-func (g *meetup) find(date uint32, user string) *comer {
-	if i := slices.IndexFunc(g.lists[date], func(c *comer) bool { return c.user == user }); i >= 0 {
+func (g *meetupModel) find(date uint32, user string) *attendee {
+	if i := slices.IndexFunc(g.lists[date], func(c *attendee) bool { return c.user == user }); i >= 0 {
 		return g.lists[date][i]
 	}
 	return nil
 }
 
-func (g *meetup) wrongAttendance(date uint32, user string, got *pb.Attendance) string {
+func (g *meetupModel) checkAttendance(date uint32, user string, got *pb.Attendance) string {
 	own := g.find(date, user)
-	seated, place := own != nil && !own.waits, uint32(slices.Index(g.waiting(date), own)+1)
+	seated, place := own != nil && !own.waitlisted, uint32(slices.Index(g.waitlist(date), own)+1)
 	if !g.over[date] && (seated != (got.GetState() == pb.Attendance_GOING) || place != got.GetPlace()) {
 		return fmt.Sprintf("it is %v, but they have a seat: %v, and wait on place %d", got, seated, place)
 	}
 	return ""
 }
 
-// wrongMeetups describes the error in dates that were returned to a user, or returns "".
-func (o *oracle) wrongMeetups(who entity.Caller, items ...*pb.MeetupItem) string {
+// checkMeetups describes the error in dates that were returned to a user, or returns "".
+func (o *oracle) checkMeetups(who entity.Caller, items ...*pb.MeetupItem) string {
 	for _, item := range items {
-		t := o.talk(entity.Conversation(who.Tenant, item.ConversationId))
-		if !t.reads(who.User, item.Seq) {
+		t := o.conversation(entity.Conversation(who.Tenant, item.ConversationId))
+		if !t.mayReadPost(who.User, item.Seq) {
 			return fmt.Sprintf("it has meetup %d, which they may not read", item.Seq)
 		}
-		g, organises := t.forum.meetups[item.Seq], t.said[item.Seq].by == who.User && t.present(who.User)
+		g, organises := t.posts.meetups[item.Seq], t.messages[item.Seq].by == who.User && t.isMember(who.User)
 		switch own := g.find(item.Date, who.User); {
 		case g.over[item.Date] || t.dissolved != 0:
-		case item.Address != "" && !organises && (own == nil || own.waits):
+		case item.Address != "" && !organises && (own == nil || own.waitlisted):
 			return "it has an address, although they have no seat"
-		case t.discusses(who.User, item.Seq) && (item.Going != g.taken(item.Date) || int(item.Waiting) != len(g.waiting(item.Date))):
-			return fmt.Sprintf("%d seats are taken, and %d people wait", g.taken(item.Date), len(g.waiting(item.Date)))
+		case t.mayReadComments(who.User, item.Seq) && (item.Going != g.seatsTaken(item.Date) || int(item.Waiting) != len(g.waitlist(item.Date))):
+			return fmt.Sprintf("%d seats are taken, and %d people wait", g.seatsTaken(item.Date), len(g.waitlist(item.Date)))
 		default:
-			if problem := g.wrongAttendance(item.Date, who.User, item.Mine); problem != "" {
+			if problem := g.checkAttendance(item.Date, who.User, item.Mine); problem != "" {
 				return problem
 			}
 		}
@@ -228,35 +230,35 @@ func (o *oracle) wrongMeetups(who entity.Caller, items ...*pb.MeetupItem) string
 }
 
 // compareSeats checks, when all timers have run, that nobody waits for a seat that is free.
-func (t *talk) compareSeats() {
-	for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
-		g := t.forum.meetups[seq]
+func (t *conversationModel) compareSeats() {
+	for _, seq := range slices.Sorted(maps.Keys(t.posts.meetups)) {
+		g := t.posts.meetups[seq]
 		for i, d := range g.dates {
-			if date := uint32(i + 1); g.comes(date) && d.EndsAt > t.oracle.w.core.Now().UnixMilli() && g.due(date) != nil {
-				t.oracle.w.fail("%s: at the end %s still waits for a free seat of meetup %d", t.ref, g.due(date).user, seq)
+			if date := uint32(i + 1); g.isUpcoming(date) && d.EndsAt > t.oracle.w.core.Now().UnixMilli() && g.nextToPromote(date) != nil {
+				t.oracle.w.fail("%s: at the end %s still waits for a free seat of meetup %d", t.ref, g.nextToPromote(date).user, seq)
 			}
 		}
 	}
 }
 
-// organise plans that somebody announces a meetup with few seats.
-func (d *driver) organise() {
-	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.meetups) > 1 })) {
+// planMeetup plans that somebody announces a meetup with few seats.
+func (d *driver) planMeetup() {
+	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.meetups) > 1 })) {
 		return
 	}
-	req := d.meetup(d.talk.ref.ID, "The pier")
-	if d.one(3) {
+	req := d.meetupRequest(d.conv.ref.ID, "The pier")
+	if d.oneIn(3) {
 		req.Recurrence = &pb.Recurrence{Every: pb.Recurrence_DAY, Times: 2}
 	}
-	if d.one(3) {
+	if d.oneIn(3) {
 		req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
 	}
-	d.planOneOf(d.pick(d.talk.owner(), d.talk.owner(), d.pick(people...)), req)
+	d.planOneOf(d.pick(d.conv.owner(), d.conv.owner(), d.pick(userIDs...)), req)
 	d.pause()
 }
 
-// meetup returns one that ends during the simulation, or has a reminder in it, or neither.
-func (d *driver) meetup(tribe uint64, address string) *pb.CreateMeetupRequest {
+// meetupRequest returns one that ends during the simulation, or has a reminder in it, or neither.
+func (d *driver) meetupRequest(tribe uint64, address string) *pb.CreateMeetupRequest {
 	starts := d.w.core.Now().UTC().Add([]time.Duration{time.Minute, 62 * time.Minute, 24*time.Hour + 2*time.Minute, 900 * time.Hour}[d.w.rng.IntN(4)])
 	seats := 1 + d.w.rng.Uint32N(2)
 	return &pb.CreateMeetupRequest{
@@ -267,16 +269,16 @@ func (d *driver) meetup(tribe uint64, address string) *pb.CreateMeetupRequest {
 
 func localTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04") }
 
-// rush plans that everybody wants a seat, and then that some give theirs back, and the organiser changes something.
-func (d *driver) rush() {
-	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return t.unrushed() == 0 })) {
+// planRSVPs plans that everybody wants a seat, and then that some give theirs back, and the organiser changes something.
+func (d *driver) planRSVPs() {
+	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return t.meetupNeedingRSVPs() == 0 })) {
 		return
 	}
-	t := d.talk
-	id, seq, all := t.ref.ID, t.unrushed(), d.shuffled()
-	t.forum.meetups[seq].rushes++
+	t := d.conv
+	id, seq, all := t.ref.ID, t.meetupNeedingRSVPs(), d.shuffledUsers()
+	t.posts.meetups[seq].rsvpRounds++
 	for _, user := range all {
-		if !t.present(user) {
+		if !t.isMember(user) {
 			d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 		}
 		d.planOneOf(user, &pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_GOING, Guests: d.w.rng.Uint32N(4) / 3})
@@ -285,8 +287,8 @@ func (d *driver) rush() {
 	d.planOneOf(all[0],
 		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_NOT_GOING}, &pb.AnswerMeetupRequest{ConversationId: id, Seq: seq},
 		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_MAYBE}, &pb.LeaveRequest{ConversationId: id})
-	later := d.meetup(id, "")
-	d.planOneOf(t.said[seq].by,
+	later := d.meetupRequest(id, "")
+	d.planOneOf(t.messages[seq].by,
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
 		&pb.RemoveAttendeeRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
@@ -296,32 +298,32 @@ func (d *driver) rush() {
 		d.planOneOf(user, &pb.GetMeetupRequest{ConversationId: id, Seq: seq}, &pb.ListMeetupsRequest{ConversationId: id}, &pb.MyMeetupsRequest{})
 	}
 	d.planOneOf(all[1], &pb.MeetupAttendeesRequest{ConversationId: id, Seq: seq}, &pb.DownloadMeetupRequest{ConversationId: id, Seq: seq})
-	if d.one(8) {
-		d.planOneOf(t.said[seq].by, &pb.CancelMeetupRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
+	if d.oneIn(8) {
+		d.planOneOf(t.messages[seq].by, &pb.CancelMeetupRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
 	}
 }
 
-// unrushed returns the seq of the last meetup to which the driver has not sent everybody twice, or 0.
-func (t *talk) unrushed() (last uint64) {
-	for seq, g := range t.forum.meetups {
-		if g.rushes < 2 {
+// meetupNeedingRSVPs returns the seq of the last meetup to which the driver has not sent everybody twice, or 0.
+func (t *conversationModel) meetupNeedingRSVPs() (last uint64) {
+	for seq, g := range t.posts.meetups {
+		if g.rsvpRounds < 2 {
 			last = max(last, seq)
 		}
 	}
 	return last
 }
 
-// confideMeetups makes somebody announce meetups with the canary as their address, and take a seat at those of others.
-func (d *driver) confideMeetups(who entity.Caller) {
+// writeCanaryMeetups makes somebody announce meetups with the canary as their address, and take a seat at those of others.
+func (d *driver) writeCanaryMeetups(who entity.Caller) {
 	d.submit(who, "Calendars.Open", &pb.OpenCalendarRequest{})
-	for _, t := range d.about("Tribes.") {
+	for _, t := range d.targetsFor("Tribes.") {
 		if t.ref.Tenant != who.Tenant {
 			continue
 		}
-		d.submit(who, "Meetups.Create", d.meetup(t.ref.ID, canary))
-		for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
+		d.submit(who, "Meetups.Create", d.meetupRequest(t.ref.ID, canary))
+		for _, seq := range slices.Sorted(maps.Keys(t.posts.meetups)) {
 			d.submit(who, "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: t.ref.ID, Seq: seq, State: pb.Attendance_GOING})
-			d.submit(t.as(t.said[seq].by), "Meetups.CheckIn", &pb.CheckInRequest{ConversationId: t.ref.ID, Seq: seq, UserId: who.User})
+			d.submit(t.callerFor(t.messages[seq].by), "Meetups.CheckIn", &pb.CheckInRequest{ConversationId: t.ref.ID, Seq: seq, UserId: who.User})
 		}
 	}
 	d.w.settle()

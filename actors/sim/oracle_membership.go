@@ -21,9 +21,9 @@ type membership struct {
 	role pb.Role
 }
 
-// rows returns a function that learns from the rows of a Step. It runs after those for the
+// observeMemberRows returns a function that learns from the rows of a Step. It runs after those for the
 // events, or with grows before the one that says that the conversation has become large.
-func (o *oracle) rows(ref entity.Ref, writes []entity.Write, grows bool) func() {
+func (o *oracle) observeMemberRows(ref entity.Ref, writes []entity.Write, grows bool) func() {
 	var written []membership
 	for _, w := range writes {
 		m := &pb.Member{}
@@ -38,13 +38,13 @@ func (o *oracle) rows(ref entity.Ref, writes []entity.Write, grows bool) func() 
 	}
 	return func() {
 		if len(written) > 0 {
-			o.placed(o.talk(ref), written, grows)
+			o.checkMemberRows(o.conversation(ref), written, grows)
 		}
 	}
 }
 
-// placed compares the rows of members with the events so far.
-func (o *oracle) placed(t *talk, written []membership, grows bool) {
+// checkMemberRows compares the rows of members with the events so far.
+func (o *oracle) checkMemberRows(t *conversationModel, written []membership, grows bool) {
 	unseen, large := "", t.large
 	for _, m := range written {
 		in := m.role != pb.Role_ROLE_UNSPECIFIED
@@ -52,12 +52,12 @@ func (o *oracle) placed(t *talk, written []membership, grows bool) {
 		case in && t.dissolved != 0 && t.roles[m.user] == m.role: // The row has changed before the page with it was closed.
 		case in && t.dissolved != 0:
 			o.w.fail("%s: %s is a member, although it was dissolved", t.ref, m.user)
-		case in && !t.present(m.user):
+		case in && !t.isMember(m.user):
 			delete(t.banned, m.user) // The rows do not say who has let them in.
 			t.join(m.user, o.logs[t.ref]+1)
 			t.since[m.user] = o.logs[t.ref]
 			unseen = m.user
-		case !in && t.present(m.user):
+		case !in && t.isMember(m.user):
 			o.w.fail("%s: %s is no longer a member, but there is no event for it", t.ref, m.user)
 		}
 		t.roles[m.user] = m.role
@@ -75,8 +75,8 @@ func becameLarge(e *entity.Event) bool {
 	return is
 }
 
-// returned checks that users who join are not banned. An invitation by an admin lifts the ban.
-func (o *oracle) returned(t *talk, byAdmin bool, users ...string) {
+// checkNotBanned checks that users who join are not banned. An invitation by an admin lifts the ban.
+func (o *oracle) checkNotBanned(t *conversationModel, byAdmin bool, users ...string) {
 	for _, user := range users {
 		if t.banned[user] && !byAdmin {
 			o.w.fail("%s: %s has joined again, although they are banned", t.ref, user)
@@ -85,8 +85,8 @@ func (o *oracle) returned(t *talk, byAdmin bool, users ...string) {
 	}
 }
 
-// pardoned ends the bans of people to whom an admin has sent an invitation.
-func (o *oracle) pardoned(t *talk, by string, invited []string) {
+// liftBans ends the bans of people to whom an admin has sent an invitation.
+func (o *oracle) liftBans(t *conversationModel, by string, invited []string) {
 	for _, user := range invited {
 		if t.mayBan(by) {
 			delete(t.banned, user)
@@ -95,10 +95,10 @@ func (o *oracle) pardoned(t *talk, by string, invited []string) {
 }
 
 // resize decides whether a conversation is large, after a change of its members.
-func (o *oracle) resize(t *talk) {
+func (o *oracle) resize(t *conversationModel) {
 	members := 0
 	for user := range t.members {
-		if t.present(user) {
+		if t.isMember(user) {
 			members++
 		}
 	}
@@ -112,19 +112,19 @@ func (o *oracle) resize(t *talk) {
 }
 
 // empty reports whether a conversation has no members.
-func (t *talk) empty() bool {
+func (t *conversationModel) empty() bool {
 	for user := range t.members {
-		if t.present(user) {
+		if t.isMember(user) {
 			return false
 		}
 	}
 	return true
 }
 
-// heard checks the recipients of an event of a conversation. They must be all users who may
+// checkRecipients checks the recipients of an event of a conversation. They must be all users who may
 // read it, either listed as members or as subscribers. For those who leave with the event, it
 // must be the last one. large says whether the conversation was large before the event.
-func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
+func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bool) {
 	gone := t.dissolved != 0 && e.Seq > t.dissolved
 	var want []uint64
 	if !large && !gone {
@@ -134,15 +134,15 @@ func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
 		o.w.fail("%s: event %d (%s) has the wrong recipients: users %v, subscribers: %v; the conversation is large: %v, its members are %v",
 			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Subscribers, large, t.audience(e.Seq))
 	}
-	for _, user := range people {
-		if t.forum.post != 0 { // Nobody hears a thread.
+	for _, user := range userIDs {
+		if t.posts.post != 0 { // Nobody hears a thread.
 			break
 		}
-		number, may := entity.UserNumber(t.ref.Tenant, user), t.within(user, e.Seq)
-		if may && e.IsLastFor(number) == t.within(user, e.Seq+1) {
+		number, may := entity.UserNumber(t.ref.Tenant, user), t.inReadableRange(user, e.Seq)
+		if may && e.IsLastFor(number) == t.inReadableRange(user, e.Seq+1) {
 			o.w.fail("%s: event %d (%s) is marked as the last one for %s: %v, which is wrong", t.ref, e.Seq, e.Type.Name, user, e.IsLastFor(number))
 		}
-		if !t.watching[user] {
+		if !t.subscribers[user] {
 			continue
 		}
 		hears := e.Audience.Subscribers || slices.Contains(e.Audience.Users, number)
@@ -150,7 +150,7 @@ func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
 			o.w.fail("%s: subscriber %s, event %d (%s): received = %v, but may read = %v", t.ref, user, e.Seq, e.Type.Name, hears, may)
 		}
 		if e.IsLastFor(number) {
-			delete(t.watching, user)
+			delete(t.subscribers, user)
 		}
 	}
 	if t.channel && e.By != "" && t.roles[e.By] < pb.Role_ADMIN {
@@ -161,14 +161,14 @@ func (o *oracle) heard(t *talk, e *entity.Event, large bool) {
 // disconnect ends all subscriptions.
 func (o *oracle) disconnect() {
 	for _, t := range o.conversations {
-		clear(t.watching)
+		clear(t.subscribers)
 	}
 }
 
 // leaver returns the user for whom an event is the last one.
-func (o *oracle) leaver(t *talk, e *entity.Event) string {
+func (o *oracle) leaver(t *conversationModel, e *entity.Event) string {
 	for user := range t.members {
-		if entity.UserNumber(t.ref.Tenant, user) == e.LastFor && t.present(user) {
+		if entity.UserNumber(t.ref.Tenant, user) == e.LastFor && t.isMember(user) {
 			return user
 		}
 	}
@@ -177,36 +177,36 @@ func (o *oracle) leaver(t *talk, e *entity.Event) string {
 }
 
 // dissolve removes all members with an event.
-func (t *talk) dissolve(seq uint64) {
+func (t *conversationModel) dissolve(seq uint64) {
 	t.dissolved = seq
 	for user := range t.members {
-		if t.present(user) {
+		if t.isMember(user) {
 			t.leave(user, seq)
 		}
 	}
 }
 
-// viewing returns a function that learns from a Step who has viewed posts, and who is not counted.
-func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
-	c := talked(ref, j, out)
+// observeViews returns a function that learns from a Step who has viewed posts, and who is not counted.
+func (o *oracle) observeViews(ref entity.Ref, j *host.Job, env entity.Env, out *entity.Outcome) func() {
+	c := successfulCall(ref, j, out)
 	if c == nil {
 		return func() {}
 	}
 	switch req := c.Req.(type) {
 	case *pb.ShareRequest:
 		return func() {
-			if t := o.talk(ref); t.present(req.UserId) {
-				t.privacy.off[req.UserId] = req.Off
+			if t := o.conversation(ref); t.isMember(req.UserId) {
+				t.privacy.receiptsOff[req.UserId] = req.Off
 			}
 		}
 	case *pb.ViewRequest:
 		blocks := false
-		for _, q := range turn.Answers {
+		for _, q := range env.Answers {
 			said, _ := q.Outcome().Reply.(*pb.HasBlockedResponse)
 			blocks = blocks || said.GetYes()
 		}
 		return func() {
-			if t, me := o.talk(ref), c.Caller.User; !blocks && !t.privacy.off[me] && !t.privacy.discreet[me] {
+			if t, me := o.conversation(ref), c.Caller.User; !blocks && !t.privacy.receiptsOff[me] && !t.privacy.discreet[me] {
 				t.view(me, req.Seq)
 			}
 		}
@@ -215,22 +215,22 @@ func (o *oracle) viewing(ref entity.Ref, j *host.Job, turn entity.Env, out *enti
 }
 
 // view adds one view to each post that the user views for the first time.
-func (t *talk) view(user string, through uint64) {
+func (t *conversationModel) view(user string, through uint64) {
 	for seq := max(t.viewed[user], t.since[user]) + 1; seq <= through; seq++ {
 		t.views[seq]++
 	}
 	t.viewed[user] = max(t.viewed[user], through)
 }
 
-// wrongViews describes the error in a reply with numbers of views, or returns "".
-func (t *talk) wrongViews(user string, asked []uint64, posts []*pb.PostViews) string {
+// checkViews describes the error in a reply with numbers of views, or returns "".
+func (t *conversationModel) checkViews(user string, asked []uint64, posts []*pb.PostViews) string {
 	got := map[uint64]uint32{}
 	for _, p := range posts {
 		got[p.Seq] = p.Views
 	}
 	for _, seq := range asked {
 		views, shown := got[seq]
-		switch may := t.said[seq] != nil && t.may(user, seq); {
+		switch may := t.messages[seq] != nil && t.mayRead(user, seq); {
 		case shown != may:
 			return "it has the views of a post that the user may not see, or lacks those of one that they may see"
 		case shown && views != t.views[seq]:

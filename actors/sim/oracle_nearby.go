@@ -11,8 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// places has cells in two districts, with the areas that others are told for them.
-var places = map[string]struct {
+// nearbyCells has cells in two districts, with the areas that others are told for them.
+var nearbyCells = map[string]struct {
 	area     string
 	district uint64
 }{
@@ -21,23 +21,23 @@ var places = map[string]struct {
 	"8808ed351bfffff": {"8708ed351ffffff", 157039036727295},
 }
 
-// stroll plans that two people show themselves, move and look for each other.
-func (d *driver) stroll() {
-	cell := func() string { return d.pick(slices.Sorted(maps.Keys(places))...) }
+// planNearby plans that two people show themselves, move and look for each other.
+func (d *driver) planNearby() {
+	cell := func() string { return d.pick(slices.Sorted(maps.Keys(nearbyCells))...) }
 	for range 2 {
-		who := d.signer(d.pick(people...))
+		who := d.signInCaller(d.pick(userIDs...))
 		for _, req := range []proto.Message{
 			&pb.GiveConsentRequest{Purpose: "nearby", Version: 1}, &pb.ShowNearbyRequest{Cell: cell(), Minutes: 1 + d.w.rng.Uint32N(40)},
 			&pb.GiveConsentRequest{Purpose: "interests", Version: 1}, &pb.SetInterestsRequest{Tags: []string{d.pick("chess", "go"), "a"}},
 			&pb.MoveNearbyRequest{Cell: cell()}, &pb.FindNearbyRequest{},
 		} {
-			d.planned = append(d.planned, d.own(who, req))
+			d.planned = append(d.planned, d.ownCall(who, req))
 		}
 	}
 }
 
-// strolled checks the reply to a command about people nearby, and notes who has hidden.
-func (o *oracle) strolled(c *entity.Call, reply proto.Message) {
+// recordNearbyCall checks the reply to a command about people nearby, and notes who has hidden.
+func (o *oracle) recordNearbyCall(c *entity.Call, reply proto.Message) {
 	const tick = 15 * 60 // seconds
 	cell, area := "", ""
 	switch reply := reply.(type) {
@@ -52,12 +52,12 @@ func (o *oracle) strolled(c *entity.Call, reply proto.Message) {
 			o.w.fail("others see a move of %s at %d, which is not their tick", c.Caller.User, reply.From)
 		}
 	}
-	if want, known := places[cell]; known && area != want.area {
+	if want, known := nearbyCells[cell]; known && area != want.area {
 		o.w.fail("%s is shown in %s, want %s", c.Caller.User, area, want.area)
 	}
 }
 
-func (o *oracle) wrongNearby(c *entity.Call, reply *pb.FindNearbyResponse) string {
+func (o *oracle) checkNearby(c *entity.Call, reply *pb.FindNearbyResponse) string {
 	for _, p := range reply.People {
 		if o.hidden[entity.User(c.To.Tenant, p.UserId)] {
 			return p.UserId + " has hidden"
@@ -74,19 +74,19 @@ func (o *oracle) wrongNearby(c *entity.Call, reply *pb.FindNearbyResponse) strin
 // compareDistricts checks at the end that everybody who is shown stands in their area, and nobody anywhere else.
 func (d *driver) compareDistricts() {
 	var got, want []string
-	for _, user := range people {
-		who := d.signer(user)
-		d.w.reg.WithView(d.w.check.durable, who, d.w.check.asker(who.Ref()), func(v *entity.View) {
+	for _, user := range userIDs {
+		who := d.signInCaller(user)
+		d.w.reg.WithView(d.w.check.durable, who, d.w.check.queryEnv(who.Ref()), func(v *entity.View) {
 			if row, ok := entity.OneRow[pb.NearbyPosition]().Get(v); ok {
 				want = append(want, user+" in "+row.Area)
 			}
 		})
 	}
-	for _, place := range places {
+	for _, place := range nearbyCells {
 		req := &pb.AroundRequest{District: place.district, Limit: 100}
 		_, _ = fmt.Sscanf(place.area, "%x", &req.Area) // It is written above.
-		c := d.own(d.signer(people[0]), req)
-		for _, user := range d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply.(*pb.AroundResponse).UserIds {
+		c := d.ownCall(d.signInCaller(userIDs[0]), req)
+		for _, user := range d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To)).Reply.(*pb.AroundResponse).UserIds {
 			got = append(got, user+" in "+place.area)
 		}
 	}

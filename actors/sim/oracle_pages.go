@@ -8,26 +8,26 @@ import (
 	"kith/actors/pb"
 )
 
-// A page is what the oracle knows about somebody's page, which may not exist yet. Its followers are
+// A pageModel is what the oracle knows about somebody's page, which may not exist yet. Its followers are
 // the members of the conversation.
-type page struct {
+type pageModel struct {
 	owner   string          // empty: there is no page yet
 	removed map[string]bool // who has to be accepted before they follow the owner again
 }
 
-func newPage() page { return page{removed: map[string]bool{}} }
+func newPageModel() pageModel { return pageModel{removed: map[string]bool{}} }
 
-// paged returns a function that learns from a Step what becomes of somebody on a page, and checks who
+// observePage returns a function that learns from a Step what becomes of somebody on a page, and checks who
 // follows its owner now. It runs after those for the events and the rows.
-func (o *oracle) paged(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
-	c := talked(ref, j, out)
+func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	c := successfulCall(ref, j, out)
 	if c == nil {
 		return func() {}
 	}
 	me, left := c.Caller.User, len(out.Events) > 0
 	return func() {
-		t := o.talk(ref)
-		want, here := t.present(me), t.present(me)
+		t := o.conversation(ref)
+		want, here := t.isMember(me), t.isMember(me)
 		switch req := c.Req.(type) {
 		case *pb.FollowRequest:
 			want = out.Reply.(*pb.FollowResponse).ConversationId != 0
@@ -35,39 +35,39 @@ func (o *oracle) paged(ref entity.Ref, j *host.Job, out *entity.Outcome) func() 
 			want = false
 		case *pb.AcceptFollowerRequest:
 			delete(t.page.removed, req.UserId)
-			want, here = true, t.present(req.UserId)
+			want, here = true, t.isMember(req.UserId)
 		case *pb.RemoveFollowerRequest:
 			if left {
 				t.page.removed[req.UserId] = true
 			}
-			want, here = false, t.present(req.UserId)
+			want, here = false, t.isMember(req.UserId)
 		case *pb.ApplyPageBlockRequest:
-			want, here = false, t.present(req.UserId)
+			want, here = false, t.isMember(req.UserId)
 		}
 		if want != here {
 			o.w.fail("%s: after %s of %s, somebody follows %s: %v, want %v", ref, c.Method.Name, me, t.page.owner, here, want)
 		}
 		for user := range t.page.removed {
-			if t.present(user) {
+			if t.isMember(user) {
 				o.w.fail("%s: %s follows %s again, who has removed them and has not accepted them since", ref, user, t.page.owner)
 			}
 		}
 	}
 }
 
-// follow plans what happens between somebody and a person whom they follow. Random calls seldom name
+// planFollow plans what happens between somebody and a person whom they follow. Random calls seldom name
 // the same two people.
-func (d *driver) follow() {
+func (d *driver) planFollow() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	pair := d.shuffled()[:2]
+	pair := d.shuffledUsers()[:2]
 	star, fan := pair[0], pair[1]
 	post := func() {
 		d.planFor(t, star, "Messages.Send", &pb.SendRequest{ConversationId: entity.Secret{}.PageNumber(t, star), Content: d.content()})
 	}
-	if d.one(2) { // They block somebody who is just beginning to follow them.
+	if d.oneIn(2) { // They block somebody who is just beginning to follow them.
 		d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 		d.planFor(t, star, "Privacy.Unblock", &pb.UnblockRequest{UserId: fan})
 		d.planFor(t, fan, "Pages.Unfollow", &pb.UnfollowRequest{UserId: star})
@@ -80,7 +80,7 @@ func (d *driver) follow() {
 	d.planFor(t, star, "Pages.Open", &pb.OpenPageRequest{})
 	for range 1 + d.w.rng.IntN(3) {
 		d.planFor(t, fan, "Pages.Follow", &pb.FollowRequest{UserId: star})
-		if d.one(2) {
+		if d.oneIn(2) {
 			d.pause()
 		}
 		d.planFor(t, star, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: fan})
@@ -108,9 +108,9 @@ func (d *driver) follow() {
 func (d *driver) comparePages() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := d.w.core.Tenant(name)
-		for _, user := range people {
+		for _, user := range userIDs {
 			var followed, followers []string
-			for _, other := range people {
+			for _, other := range userIDs {
 				if d.follows(tenant, user, other) {
 					followed = append(followed, other)
 				}
@@ -127,7 +127,7 @@ func (d *driver) comparePages() {
 // follows reports whether one person follows another, and checks that neither has blocked the other.
 func (d *driver) follows(tenant entity.Tenant, user, other string) bool {
 	o := d.w.check.oracle
-	if t := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, other))]; user == other || t == nil || !t.present(user) {
+	if t := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, other))]; user == other || t == nil || !t.isMember(user) {
 		return false
 	}
 	if o.blocked[entity.User(tenant, user)][other] || o.blocked[entity.User(tenant, other)][user] {

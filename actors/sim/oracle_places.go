@@ -9,40 +9,40 @@ import (
 	"kith/actors/pb"
 )
 
-// spots are points in two districts.
-var spots = []struct {
+// placePoints are points in two districts.
+var placePoints = []struct {
 	latitude, longitude float64
 	district            uint64
 }{{48.861, 2.336, 557755190476799}, {48.862, 2.337, 557755190476799}, {69.633, 18.91, 157039036727295}}
 
-// settleDown plans that admins open a conversation and put it on the map, that they may take it off again,
+// planPlace plans that admins open a conversation and put it on the map, that they may take it off again,
 // and that somebody looks there.
-func (d *driver) settleDown() {
-	groups := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group || t.empty() })
+func (d *driver) planPlace() {
+	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
 		return
 	}
-	d.talk = groups[d.w.rng.IntN(len(groups))]
-	for _, user := range d.shuffled() {
-		if d.talk.roles[user] < pb.Role_ADMIN {
+	d.conv = groups[d.w.rng.IntN(len(groups))]
+	for _, user := range d.shuffledUsers() {
+		if d.conv.roles[user] < pb.Role_ADMIN {
 			continue
 		}
-		spot, until := spots[d.w.rng.IntN(len(spots))], int64(0)
-		if d.one(3) {
+		spot, until := placePoints[d.w.rng.IntN(len(placePoints))], int64(0)
+		if d.oneIn(3) {
 			until = d.w.core.Now().Add(time.Duration(1+d.w.rng.IntN(600)) * time.Second).UnixMilli()
 		}
-		hidden := !d.one(8) // Otherwise a group is refused, and loses the place that it has.
-		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.talk.ref.ID, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
-		d.plan(user, "Places.Put", &pb.PutPlaceRequest{ConversationId: d.talk.ref.ID, Latitude: spot.latitude, Longitude: spot.longitude, Until: until})
+		hidden := !d.oneIn(8) // Otherwise a group is refused, and loses the place that it has.
+		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.conv.ref.ID, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
+		d.plan(user, "Places.Put", &pb.PutPlaceRequest{ConversationId: d.conv.ref.ID, Latitude: spot.latitude, Longitude: spot.longitude, Until: until})
 		d.pause()
-		if d.one(4) {
-			d.plan(user, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: d.talk.ref.ID})
+		if d.oneIn(4) {
+			d.plan(user, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: d.conv.ref.ID})
 		}
-		d.plan(d.pick(people...), "Places.Around", &pb.AroundPlacesRequest{District: spot.district})
+		d.plan(d.pick(userIDs...), "Places.Around", &pb.AroundPlacesRequest{District: spot.district})
 	}
 }
 
-func (o *oracle) wrongPlaces(c *entity.Call, reply *pb.AroundPlacesResponse) string {
+func (o *oracle) checkPlaces(c *entity.Call, reply *pb.AroundPlacesResponse) string {
 	for _, p := range reply.Places {
 		if t := o.conversations[entity.Conversation(c.To.Tenant, p.ConversationId)]; t == nil || !t.group || t.empty() {
 			return fmt.Sprintf("%d is no group or channel of this tenant that has members", p.ConversationId)
@@ -63,7 +63,7 @@ func (d *driver) comparePlaces() {
 			row := &pb.PlaceLocation{}
 			_ = row.UnmarshalVT(val) // So does a row.
 			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))
-			if t := d.w.check.oracle.conversations[ref]; !t.present(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {
+			if t := d.w.check.oracle.conversations[ref]; !t.isMember(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {
 				d.w.fail("%s is the place of %s, who is no admin", ref, row.UserId)
 			}
 		case "DistrictPlace":

@@ -8,26 +8,26 @@ import (
 
 // connect simulates a device that connects and has received some logs up to random positions.
 func (d *driver) connect() {
-	w, owner := d.w, d.owner()
+	w, owner := d.w, d.randomDeviceOwner()
 	heard := map[entity.Ref]uint64{}
-	for _, t := range d.talks() {
-		if t.ref.Tenant == owner.Tenant && d.one(3) {
+	for _, t := range d.conversations() {
+		if t.ref.Tenant == owner.Tenant && d.oneIn(3) {
 			heard[t.ref] = w.rng.Uint64N(w.check.oracle.logs[t.ref] + 2)
 		}
 	}
-	node, heads := w.anywhere()
+	node, heads := w.anyReplica()
 	node.InitialPositions(owner, nil, heard, func(got entity.InitialPositions) {
-		if problem := d.wrongWelcome(owner, got, node.Published(), heads); problem != "" {
+		if problem := d.checkInitialPositions(owner, got, node.Published(), heads); problem != "" {
 			w.fail("%s/%s received a wrong welcome: %s", owner.User, owner.Device, problem)
 		}
 	})
 }
 
-// wrongWelcome describes the error in what a device receives when it connects, or returns "".
+// checkInitialPositions describes the error in what a device receives when it connects, or returns "".
 // It must contain every conversation whose events the user receives, even if there are no new
 // ones, because the device can only recover events of these conversations. Its node has
 // published the commits up to stamp, and with them the events up to heads.
-func (d *driver) wrongWelcome(owner entity.Caller, got entity.InitialPositions, stamp uint64, heads map[entity.Ref]uint64) string {
+func (d *driver) checkInitialPositions(owner entity.Caller, got entity.InitialPositions, revision uint64, heads map[entity.Ref]uint64) string {
 	w := d.w
 	if got.Positions[0].Err != nil {
 		return "" // The user does not exist yet.
@@ -36,18 +36,18 @@ func (d *driver) wrongWelcome(owner entity.Caller, got entity.InitialPositions, 
 	for _, p := range got.Positions {
 		told[p.Ref] = p
 	}
-	calm := w.core.PendingTells() == 0 && stamp == w.check.stamp()
-	for _, t := range d.talks() {
+	idle := w.core.PendingTells() == 0 && revision == w.check.revision()
+	for _, t := range d.conversations() {
 		want := w.reg.Position(w.check.durable, t.ref, owner, w.core.Policy(owner.Tenant), w.db.Incarnation())
 		p, ok := told[t.ref]
 		published := heads[t.ref]
 		switch {
-		case !ok && calm && want.Err == nil && !want.Ended && want.PushToMembers:
+		case !ok && idle && want.Err == nil && !want.Ended && want.PushToMembers:
 			return fmt.Sprintf("%s is missing, although the user is a member", t.ref)
 		case !ok || p.Err != nil || want.Err != nil || want.Ended: // The last event for this user reports that.
 		case p.Epoch != want.Epoch || p.Head > want.Head && want.Head >= want.Since || p.Head < min(published, want.Head):
 			return fmt.Sprintf("%s has the position %+v; the last published event is %d and the durable position is %+v", t.ref, p, published, want)
-		case p.Revision <= stamp && p.Head > published:
+		case p.Revision <= revision && p.Head > published:
 			return fmt.Sprintf("%s claims that events up to %d are published, but the last one is %d", t.ref, p.Head, published)
 		}
 	}

@@ -20,77 +20,77 @@ import (
 // blocks, friendships and follows. Bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
 // So is whether a comment has crossed a change of its post's readers, which depends on when an ask was answered.
 
-// A forum is what the oracle knows about a tribe, a page or a thread, besides its messages.
-type forum struct {
-	tribe      bool
-	name       string
-	visibility pb.Conversation_Visibility
-	frozen     bool
-	readers    map[uint64]*pb.Readers // by seq; nil: all members
-	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
-	cases      []uint64               // ids of all that were reported
+// A postsModel is what the oracle knows about a tribe, a page or a thread, besides its messages.
+type postsModel struct {
+	tribe         bool
+	name          string
+	visibility    pb.Conversation_Visibility
+	frozen        bool
+	readers       map[uint64]*pb.Readers // by seq; nil: all members
+	wasRestricted map[uint64]bool        // posts of a page that were for fewer at some time
+	cases         []uint64               // ids of all that were reported
 
-	widened map[uint64]uint32  // of posts or comments, by seq
-	barred  map[uint64]bool    // by user number
-	meetups map[uint64]*meetup // by seq
+	widened map[uint64]uint32       // of posts or comments, by seq
+	banned  map[uint64]bool         // by user number
+	meetups map[uint64]*meetupModel // by seq
 
-	under *talk             // the tribe of a group, or the tribe or page of a thread
-	post  uint64            // 0: it is no thread
-	wrote map[string]uint64 // the last event with which somebody has written or edited a comment
+	parent *conversationModel // the tribe of a group, or the tribe or page of a thread
+	post   uint64             // 0: it is no thread
+	wrote  map[string]uint64  // the last event with which somebody has written or edited a comment
 }
 
-func newForum() forum {
-	return forum{
-		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{}, widened: map[uint64]uint32{},
-		barred: map[uint64]bool{}, wrote: map[string]uint64{}, meetups: map[uint64]*meetup{},
+func newPostsModel() postsModel {
+	return postsModel{
+		readers: map[uint64]*pb.Readers{}, wasRestricted: map[uint64]bool{}, widened: map[uint64]uint32{},
+		banned: map[uint64]bool{}, wrote: map[string]uint64{}, meetups: map[uint64]*meetupModel{},
 	}
 }
 
-// posted returns a function that learns from a Step. It runs before those for the events.
-func (o *oracle) posted(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
-	c, reply, writes := talked(ref, j, out), out.Reply, out.Writes
+// observePosts returns a function that learns from a Step. It runs before those for the events.
+func (o *oracle) observePosts(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
 	return func() {
 		for _, w := range writes {
 			if w.End == nil && entity.RefOfKey(w.Key) == ref {
-				o.notice(ref, w)
+				o.recordPostRow(ref, w)
 			}
 		}
 		if c != nil && ref.Kind == pb.Kind_CONVERSATION {
-			o.asked(c, reply)
+			o.recordPostCall(c, reply)
 		}
 	}
 }
 
-func (o *oracle) notice(ref entity.Ref, w entity.Write) {
+func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 	last := binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])
 	switch table, _ := o.w.reg.TableOf(w.Key); table { // An invalid key or row fails another check.
 	case "Ban":
-		o.talk(ref).forum.barred[last] = w.Val != nil
+		o.conversation(ref).posts.banned[last] = w.Val != nil
 	case "Age":
 		age := &pb.Age{}
 		o.minors[ref] = w.Val != nil && age.UnmarshalVT(w.Val) == nil && age.Band != pb.AgeBand_ADULT
 	case "PostSettings":
 		row := &pb.PostSettings{}
 		_ = row.UnmarshalVT(w.Val) // Likewise.
-		o.talk(ref).forum.widened[last] = row.Widened
+		o.conversation(ref).posts.widened[last] = row.Widened
 	case "Comment":
 		row := &pb.Comment{}
 		_ = row.UnmarshalVT(w.Val) // Likewise.
-		o.talk(ref).forum.widened[last] = row.Widened
+		o.conversation(ref).posts.widened[last] = row.Widened
 	case "CaseCopy":
-		f := &o.talk(ref).forum
+		f := &o.conversation(ref).posts
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
 			f.cases = append(f.cases, last)
 		}
 	}
 }
 
-func (o *oracle) asked(c *entity.Call, reply proto.Message) {
-	forum := func() *forum { return &o.talk(c.To).forum }
+func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
+	forum := func() *postsModel { return &o.conversation(c.To).posts }
 	address := func(seq uint64, readers *pb.Readers) {
-		if t := o.talk(c.To); readers != nil {
-			t.forum.readers[seq] = readers
-			t.forum.wasVeiled[seq] = t.forum.wasVeiled[seq] || t.kind(seq) > pb.Readers_MEMBERS
+		if t := o.conversation(c.To); readers != nil {
+			t.posts.readers[seq] = readers
+			t.posts.wasRestricted[seq] = t.posts.wasRestricted[seq] || t.audienceKind(seq) > pb.Readers_MEMBERS
 		}
 	}
 	switch req := c.Req.(type) {
@@ -99,9 +99,9 @@ func (o *oracle) asked(c *entity.Call, reply proto.Message) {
 	case *pb.ChangeTribeRequest:
 		forum().visibility = cmp.Or(req.Visibility, forum().visibility)
 	case *pb.CreateTribeGroupRequest:
-		forum().under = o.talk(entity.Conversation(c.To.Tenant, req.TribeId))
+		forum().parent = o.conversation(entity.Conversation(c.To.Tenant, req.TribeId))
 	case *pb.OpenThreadRequest:
-		forum().under, forum().post = o.talk(entity.Conversation(c.To.Tenant, req.ConversationId)), req.Seq
+		forum().parent, forum().post = o.conversation(entity.Conversation(c.To.Tenant, req.ConversationId)), req.Seq
 	case *pb.SendRequest:
 		address(reply.(*pb.SendResponse).Seq, req.Readers)
 	case *pb.CreatePollRequest:
@@ -112,161 +112,161 @@ func (o *oracle) asked(c *entity.Call, reply proto.Message) {
 		address(reply.(*pb.CreateAlbumResponse).Seq, req.Readers)
 	case *pb.ChangeAlbumRequest:
 		if req.Title != nil {
-			o.talk(c.To).said[req.Seq].content = albumPost(*req.Title)
+			o.conversation(c.To).messages[req.Seq].content = albumPost(*req.Title)
 		}
 	case *pb.ChangePostRequest:
 		address(req.Seq, req.Readers)
 	}
 }
 
-// aired learns from an event, and checks that its audience gets no post that some of them may not read.
-func (o *oracle) aired(t *talk, e *entity.Event, body proto.Message) {
+// recordPostEvent learns from an event, and checks that its audience gets no post that some of them may not read.
+func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.TribeDissolving, *pb.TribeRestored:
-		_, t.forum.frozen = b.(*pb.TribeDissolving)
+		_, t.posts.frozen = b.(*pb.TribeDissolving)
 	case *pb.GroupChanged:
-		t.forum.name = b.Name
+		t.posts.name = b.Name
 	case *pb.GroupDetached:
-		t.forum.under = nil
+		t.posts.parent = nil
 	case *pb.MessageRevoked:
-		delete(t.forum.readers, b.Seq)
+		delete(t.posts.readers, b.Seq)
 	case *pb.MessageSent, *pb.MessageEdited:
-		t.forum.wrote[e.By] = e.Seq
+		t.posts.wrote[e.By] = e.Seq
 	}
-	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Stub); sent != t.veils(e.Seq) {
+	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Stub); sent != t.needsStub(e.Seq) {
 		o.w.fail("%s: event %d (%s) is veiled: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
 	}
 }
 
-// lostName returns a function that learns that a tribe was too late for its name.
-func (o *oracle) lostName(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
-	c := talked(ref, j, out)
+// observeNameConflict returns a function that learns that a tribe was too late for its name.
+func (o *oracle) observeNameConflict(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
+	c := successfulCall(ref, j, out)
 	if c == nil || c.Method.Name != "Tribes.NameLost" || len(out.Events) == 0 {
 		return func() {}
 	}
-	return func() { o.talk(ref).forum.visibility = pb.Conversation_HIDDEN }
+	return func() { o.conversation(ref).posts.visibility = pb.Conversation_HIDDEN }
 }
 
-func (t *talk) hasPosts() bool { return t.forum.tribe || t.page.owner != "" }
+func (t *conversationModel) hasPosts() bool { return t.posts.tribe || t.page.owner != "" }
 
-// kind returns for whom a post is.
-func (t *talk) kind(seq uint64) pb.Readers_Kind {
-	kind := cmp.Or(t.forum.readers[seq].GetKind(), pb.Readers_MEMBERS)
-	if kind == pb.Readers_FOLLOWERS && !t.forum.tribe {
+// audienceKind returns for whom a post is.
+func (t *conversationModel) audienceKind(seq uint64) pb.Readers_Kind {
+	kind := cmp.Or(t.posts.readers[seq].GetKind(), pb.Readers_MEMBERS)
+	if kind == pb.Readers_FOLLOWERS && !t.posts.tribe {
 		return pb.Readers_MEMBERS
 	}
 	return kind
 }
 
-// veils reports whether there is a post at seq that must not be sent to anybody who has not asked for it.
-func (t *talk) veils(seq uint64) bool {
-	return t.said[seq] != nil && (t.forum.tribe || t.kind(seq) > pb.Readers_MEMBERS)
+// needsStub reports whether there is a post at seq that must not be sent to anybody who has not asked for it.
+func (t *conversationModel) needsStub(seq uint64) bool {
+	return t.messages[seq] != nil && (t.posts.tribe || t.audienceKind(seq) > pb.Readers_MEMBERS)
 }
 
 // withholds reports whether a post or a comment is not for a user, although they were there.
-func (t *talk) withholds(user string, seq uint64) bool {
-	said, above := t.said[seq], t.forum.under
+func (t *conversationModel) withholds(user string, seq uint64) bool {
+	said, above := t.messages[seq], t.posts.parent
 	switch {
 	case said == nil || said.by == user:
 		return false
-	case t.forum.post == 0:
-		return (t.veils(seq) || t.hasPosts() && !t.present(user)) && !t.reads(user, seq)
-	case !t.admits(user), t.forum.widened[seq] < above.forum.widened[t.forum.post] && user != above.said[t.forum.post].by:
+	case t.posts.post == 0:
+		return (t.needsStub(seq) || t.hasPosts() && !t.isMember(user)) && !t.mayReadPost(user, seq)
+	case !t.mayReadThread(user), t.posts.widened[seq] < above.posts.widened[t.posts.post] && user != above.messages[t.posts.post].by:
 		return true
 	}
 	o, tenant := t.oracle, t.ref.Tenant
-	if above.kind(t.forum.post) > pb.Readers_MEMBERS && o.minors[entity.User(tenant, user)] {
-		return o.shelters(tenant, said.by, user) || !o.lets(tenant, said.by, user, false)
+	if above.audienceKind(t.posts.post) > pb.Readers_MEMBERS && o.minors[entity.User(tenant, user)] {
+		return o.protectsMinor(tenant, said.by, user) || !o.mayReach(tenant, said.by, user, false)
 	}
-	return !above.moderates(user) && !o.lets(tenant, said.by, user, !above.present(user))
+	return !above.moderates(user) && !o.mayReach(tenant, said.by, user, !above.isMember(user))
 }
 
-// reads reports whether a user may read a post.
-func (t *talk) reads(user string, seq uint64) bool {
-	if !t.hasPosts() || !t.stands(seq) {
+// mayReadPost reports whether a user may read a post.
+func (t *conversationModel) mayReadPost(user string, seq uint64) bool {
+	if !t.hasPosts() || !t.exists(seq) {
 		return false
 	}
-	o, tenant, author, kind := t.oracle, t.ref.Tenant, t.said[seq].by, t.kind(seq)
+	o, tenant, author, kind := t.oracle, t.ref.Tenant, t.messages[seq].by, t.audienceKind(seq)
 	switch {
 	case author == user:
 		return true
-	case !t.present(user):
-		return kind == pb.Readers_PUBLIC && t.welcomes(user) && o.lets(tenant, author, user, true)
+	case !t.isMember(user):
+		return kind == pb.Readers_PUBLIC && t.mayReadPublic(user) && o.mayReach(tenant, author, user, true)
 	case kind <= pb.Readers_MEMBERS:
-		return t.moderates(user) || o.lets(tenant, author, user, false)
-	case !o.lets(tenant, author, user, false):
+		return t.moderates(user) || o.mayReach(tenant, author, user, false)
+	case !o.mayReach(tenant, author, user, false):
 		return false
-	case o.shelters(tenant, author, user):
+	case o.protectsMinor(tenant, author, user):
 		return false
 	case kind == pb.Readers_FOLLOWERS:
 		page := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, author))]
-		return page != nil && page.present(user)
+		return page != nil && page.isMember(user)
 	case kind == pb.Readers_FRIENDS:
 		return o.friends[entity.User(tenant, author)][user]
 	}
-	return kind == pb.Readers_CHOSEN && slices.Contains(t.forum.readers[seq].UserIds, user)
+	return kind == pb.Readers_CHOSEN && slices.Contains(t.posts.readers[seq].UserIds, user)
 }
 
-// welcomes reports whether a user may read public posts without being a member.
-func (t *talk) welcomes(user string) bool {
-	open := !t.forum.tribe || t.forum.visibility == pb.Conversation_PUBLIC && !t.forum.frozen
-	return open && t.dissolved == 0 && !t.forum.barred[entity.UserNumber(t.ref.Tenant, user)]
+// mayReadPublic reports whether a user may read public posts without being a member.
+func (t *conversationModel) mayReadPublic(user string) bool {
+	open := !t.posts.tribe || t.posts.visibility == pb.Conversation_PUBLIC && !t.posts.frozen
+	return open && t.dissolved == 0 && !t.posts.banned[entity.UserNumber(t.ref.Tenant, user)]
 }
 
-// lets reports whether nothing stands between an author and a reader.
-func (o *oracle) lets(t entity.Tenant, author, reader string, stranger bool) bool {
+// mayReach reports whether nothing stands between an author and a reader.
+func (o *oracle) mayReach(t entity.Tenant, author, reader string, stranger bool) bool {
 	return !o.blocked[entity.User(t, author)][reader] && !o.blocked[entity.User(t, reader)][author] && !(stranger && o.minors[entity.User(t, author)])
 }
 
-// shelters reports whether a reader is a minor who gets nothing from an author where no moderator reads.
-func (o *oracle) shelters(t entity.Tenant, author, reader string) bool {
+// protectsMinor reports whether a reader is a minor who gets nothing from an author where no moderator reads.
+func (o *oracle) protectsMinor(t entity.Tenant, author, reader string) bool {
 	return o.minors[entity.User(t, reader)] && !o.friends[entity.User(t, author)][reader]
 }
 
 // moderates reports whether a user may delete what others write in a tribe or on a page.
-func (t *talk) moderates(user string) bool {
+func (t *conversationModel) moderates(user string) bool {
 	return t.hasPosts() && t.can(user, pb.Right_DELETE_MESSAGES, t.roles[user] >= pb.Role_ADMIN)
 }
 
-// discusses reports whether a user may read the comments on a post. An author who has left may only as a stranger.
-func (t *talk) discusses(user string, seq uint64) bool {
-	return t.reads(user, seq) && (t.present(user) || t.kind(seq) == pb.Readers_PUBLIC && t.welcomes(user))
+// mayReadComments reports whether a user may read the comments on a post. An author who has left may only as a stranger.
+func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
+	return t.mayReadPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
 }
 
-// admits is discusses for a thread.
-func (t *talk) admits(user string) bool {
-	return t.dissolved == 0 && t.forum.under.discusses(user, t.forum.post)
+// mayReadThread is discusses for a thread.
+func (t *conversationModel) mayReadThread(user string) bool {
+	return t.dissolved == 0 && t.posts.parent.mayReadComments(user, t.posts.post)
 }
 
 // thread returns the thread of a post, or nil.
-func (t *talk) thread(seq uint64) *talk {
+func (t *conversationModel) thread(seq uint64) *conversationModel {
 	return t.oracle.conversations[entity.Conversation(t.ref.Tenant, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, seq))]
 }
 
-// wrongPosts describes the error in the answer to a query about posts or comments, or returns "".
-func (o *oracle) wrongPosts(c *entity.Call, res entity.Result) string {
+// checkPosts describes the error in the answer to a query about posts or comments, or returns "".
+func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	t, user := o.conversations[c.To], c.Caller.User
 	if req, ok := c.Req.(*pb.ListCommentsRequest); ok {
-		return wrongComments(o.conversations[entity.Conversation(c.To.Tenant, req.ConversationId)], user, req, res)
+		return checkComments(o.conversations[entity.Conversation(c.To.Tenant, req.ConversationId)], user, req, res)
 	}
-	if t == nil || !t.hasPosts() && t.forum.post == 0 {
+	if t == nil || !t.hasPosts() && t.posts.post == 0 {
 		return ""
 	}
 	switch req := c.Req.(type) {
 	case *pb.GetPostRequest:
 		if reply, ok := res.Reply.(*pb.GetPostResponse); ok {
-			return t.wrongPost(user, reply.Post)
-		} else if t.reads(user, req.Seq) {
+			return t.checkPost(user, reply.Post)
+		} else if t.mayReadPost(user, req.Seq) {
 			return "it is refused, although they may read the post"
 		}
 	case *pb.ListPostsRequest:
-		return t.wrongFeed(user, req.Cursor, req.Hashtag, res)
+		return t.checkFeed(user, req.Cursor, req.Hashtag, res)
 	case *pb.PostsOfPersonRequest:
-		return t.wrongFeed(user, req.Cursor, req.Hashtag, res)
+		return t.checkFeed(user, req.Cursor, req.Hashtag, res)
 	case *pb.HistoryRequest:
 		reply, _ := res.Reply.(*pb.HistoryResponse)
-		for seq := range t.said {
-			if req.Where == nil && !reply.GetMoreBefore() && t.may(user, seq) && !slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
+		for seq := range t.messages {
+			if req.Where == nil && !reply.GetMoreBefore() && t.mayRead(user, seq) && !slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
 				return fmt.Sprintf("it lacks message %d, which they may read", seq)
 			}
 		}
@@ -279,68 +279,68 @@ func (o *oracle) wrongPosts(c *entity.Call, res entity.Result) string {
 	return ""
 }
 
-func (t *talk) wrongPost(user string, post *pb.PostItem) string {
+func (t *conversationModel) checkPost(user string, post *pb.PostItem) string {
 	switch {
-	case !t.reads(user, post.Seq):
+	case !t.mayReadPost(user, post.Seq):
 		return fmt.Sprintf("it has post %d, which they may not read", post.Seq)
-	case post.By != t.said[post.Seq].by || !proto.Equal(post.Content, t.said[post.Seq].content):
+	case post.By != t.messages[post.Seq].by || !proto.Equal(post.Content, t.messages[post.Seq].content):
 		return fmt.Sprintf("post %d has the wrong author or content", post.Seq)
 	}
-	return t.thread(post.Seq).wrongItems(user, post.Latest)
+	return t.thread(post.Seq).checkCommentItems(user, post.Latest)
 }
 
-func (t *talk) wrongFeed(user, cursor, hashtag string, res entity.Result) string {
+func (t *conversationModel) checkFeed(user, cursor, hashtag string, res entity.Result) string {
 	reply, ok := res.Reply.(*pb.ListPostsResponse)
 	if !ok {
 		return ""
 	}
 	for _, post := range reply.Posts {
-		if problem := t.wrongPost(user, post); problem != "" {
+		if problem := t.checkPost(user, post); problem != "" {
 			return problem
 		}
 	}
 	before, _ := strconv.ParseUint(cursor, 36, 64) // Without a cursor it is 0.
 	from, _ := strconv.ParseUint(reply.Cursor, 36, 64)
-	for seq := range t.said {
+	for seq := range t.messages {
 		listed := slices.ContainsFunc(reply.Posts, func(p *pb.PostItem) bool { return p.Seq == seq })
-		if !listed && hashtag == "" && seq >= from && seq < cmp.Or(before, math.MaxUint64) && t.discusses(user, seq) {
+		if !listed && hashtag == "" && seq >= from && seq < cmp.Or(before, math.MaxUint64) && t.mayReadComments(user, seq) {
 			return fmt.Sprintf("it lacks post %d, which they may read", seq)
 		}
 	}
 	return ""
 }
 
-// wrongComments checks a list of comments. above may be nil.
-func wrongComments(above *talk, user string, req *pb.ListCommentsRequest, res entity.Result) string {
+// checkComments checks a list of comments. above may be nil.
+func checkComments(above *conversationModel, user string, req *pb.ListCommentsRequest, res entity.Result) string {
 	reply, answered := res.Reply.(*pb.ListCommentsResponse)
 	plain := req.Parent == 0 && req.Cursor == "" && req.Order <= pb.ListCommentsRequest_HOT
-	if may := above != nil && above.discusses(user, req.Seq); answered != may && (answered || plain) {
+	if may := above != nil && above.mayReadComments(user, req.Seq); answered != may && (answered || plain) {
 		return fmt.Sprintf("they may read the comments: %v", may)
 	}
 	if !answered {
 		return ""
 	}
 	t := above.thread(req.Seq)
-	if problem := t.wrongItems(user, reply.Comments); problem != "" || t == nil || !plain || reply.Cursor != "" {
+	if problem := t.checkCommentItems(user, reply.Comments); problem != "" || t == nil || !plain || reply.Cursor != "" {
 		return problem
 	}
-	for _, seq := range slices.Sorted(maps.Keys(t.said)) {
+	for _, seq := range slices.Sorted(maps.Keys(t.messages)) {
 		listed := slices.ContainsFunc(reply.Comments, func(c *pb.CommentItem) bool { return c.Seq == seq && c.Content != nil })
-		if !listed && t.said[seq].replyTo == 0 && t.stands(seq) && t.may(user, seq) {
+		if !listed && t.messages[seq].replyTo == 0 && t.exists(seq) && t.mayRead(user, seq) {
 			return fmt.Sprintf("it lacks comment %d, which they may read", seq)
 		}
 	}
 	return ""
 }
 
-// wrongItems checks comments of a thread, which may be nil.
-func (t *talk) wrongItems(user string, items []*pb.CommentItem) string {
+// checkCommentItems checks comments of a thread, which may be nil.
+func (t *conversationModel) checkCommentItems(user string, items []*pb.CommentItem) string {
 	for _, c := range items {
 		switch {
 		case c.Content == nil && c.By == "":
-		case t == nil || !t.stands(c.Seq) || !t.may(user, c.Seq):
+		case t == nil || !t.exists(c.Seq) || !t.mayRead(user, c.Seq):
 			return fmt.Sprintf("it has comment %d, which they may not read", c.Seq)
-		case c.By != t.said[c.Seq].by || !proto.Equal(c.Content, t.said[c.Seq].content):
+		case c.By != t.messages[c.Seq].by || !proto.Equal(c.Content, t.messages[c.Seq].content):
 			return fmt.Sprintf("comment %d has the wrong author or content", c.Seq)
 		}
 	}

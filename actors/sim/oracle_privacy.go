@@ -8,53 +8,55 @@ import (
 	"kith/actors/pb"
 )
 
-// A privacy is what the oracle knows about the privacy settings of a conversation.
-type privacy struct {
-	discreet map[string]bool   // by user id
-	off      map[string]bool   // whose read receipts this conversation knows to be off, by user id
-	wishes   map[string]uint64 // the seq since which somebody wants a direct conversation to be protected, by user id
-	secured  bool              // a group or a channel is protected
+// A privacyModel is what the oracle knows about the privacy settings of a conversation.
+type privacyModel struct {
+	discreet       map[string]bool   // by user id
+	receiptsOff    map[string]bool   // whose read receipts this conversation knows to be off, by user id
+	protectedSince map[string]uint64 // the seq since which somebody wants a direct conversation to be protected, by user id
+	groupProtected bool              // a group or a channel is protected
 }
 
-func newPrivacy() privacy {
-	return privacy{discreet: map[string]bool{}, off: map[string]bool{}, wishes: map[string]uint64{}}
+func newPrivacyModel() privacyModel {
+	return privacyModel{discreet: map[string]bool{}, receiptsOff: map[string]bool{}, protectedSince: map[string]uint64{}}
 }
 
-// protects learns that somebody wants a conversation to be protected, or no longer wants it.
-func (o *oracle) protects(t *talk, by string, seq uint64, e *pb.ProtectionChanged) {
+// recordProtection learns that somebody wants a conversation to be protected, or no longer wants it.
+func (o *oracle) recordProtection(t *conversationModel, by string, seq uint64, e *pb.ProtectionChanged) {
 	switch {
-	case t.pair.people == nil:
-		t.privacy.secured = e.On
+	case t.direct.people == nil:
+		t.privacy.groupProtected = e.On
 	case e.On:
-		t.privacy.wishes[by] = seq
+		t.privacy.protectedSince[by] = seq
 	default:
-		delete(t.privacy.wishes, by)
+		delete(t.privacy.protectedSince, by)
 	}
 	if t.protected() != e.Protected {
 		o.w.fail("%s: it is protected = %v, want %v", t.ref, e.Protected, t.protected())
 	}
 }
 
-func (t *talk) protected() bool { return len(t.privacy.wishes) > 0 || t.privacy.secured }
+func (t *conversationModel) protected() bool {
+	return len(t.privacy.protectedSince) > 0 || t.privacy.groupProtected
+}
 
-// binds reports whether the protection holds for a user. The wish of the other person does not if the user
+// protectedFor reports whether the protection holds for a user. The wish of the other person does not if the user
 // has not answered them, or if it was made behind the user's closed side. Comments are protected with their post.
-func (t *talk) binds(user string) bool {
-	if t.forum.post != 0 {
-		return t.forum.under.binds(user)
+func (t *conversationModel) protectedFor(user string) bool {
+	if t.posts.post != 0 {
+		return t.posts.parent.protectedFor(user)
 	}
-	if t.privacy.secured || t.privacy.wishes[user] != 0 {
+	if t.privacy.groupProtected || t.privacy.protectedSince[user] != 0 {
 		return true
 	}
-	since := t.privacy.wishes[t.pair.other(user)]
-	return since != 0 && t.pair.waits != user && t.pair.silent != user && slices.ContainsFunc(t.members[user], func(in interval) bool {
+	since := t.privacy.protectedSince[t.direct.other(user)]
+	return since != 0 && t.direct.waits != user && t.direct.silent != user && slices.ContainsFunc(t.members[user], func(in interval) bool {
 		return in.through == 0 || in.from <= in.through && in.through >= since
 	})
 }
 
-// hushed describes a signal that shows what somebody reads or types to or of a discreet person, or
+// checkDiscreet describes a signal that shows what somebody reads or types to or of a discreet person, or
 // returns "".
-func (t *talk) hushed(me string, e *entity.Event) string {
+func (t *conversationModel) checkDiscreet(me string, e *entity.Event) string {
 	switch e.Body.(type) {
 	case *pb.Typed, *pb.ReadMoved, *pb.DeliveredMoved:
 	default:

@@ -16,8 +16,8 @@ import (
 // The oracle learns custom roles, restrictions and the ends of bans from durable calls. It checks that nobody sends
 // against them, and that the admin log has only the texts that it may keep.
 
-// A law is what was allowed and denied in a conversation, beyond ranks.
-type law struct {
+// A rightsModel is what was allowed and denied in a conversation, beyond ranks.
+type rightsModel struct {
 	roles        map[uint32]*pb.CustomRole
 	held         map[string]map[uint32]bool // by user id and role; false: they have left since, so only its denials count
 	restrictions map[string]*pb.Restriction // by user id
@@ -28,19 +28,19 @@ type law struct {
 	originals    map[string]bool // texts that the admin log may have
 }
 
-func newLaw() law {
-	return law{
+func newRightsModel() rightsModel {
+	return rightsModel{
 		roles: map[uint32]*pb.CustomRole{}, held: map[string]map[uint32]bool{}, restrictions: map[string]*pb.Restriction{},
 		bannedUntil: map[string]int64{}, originals: map[string]bool{},
 	}
 }
 
-// ruled returns a function that checks a Step against the law, and learns from it. It runs before all others.
-func (o *oracle) ruled(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
+// observeRights returns a function that checks a Step against the law, and learns from it. It runs before all others.
+func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
 	if ref.Kind != pb.Kind_CONVERSATION {
 		return func() {}
 	}
-	c := talked(ref, j, out)
+	c := successfulCall(ref, j, out)
 	var sent []*pb.Content
 	for _, e := range out.Events {
 		if message, ok := e.Body.(*pb.MessageSent); ok && e.By != assistant { // See consulted.
@@ -52,8 +52,8 @@ func (o *oracle) ruled(ref entity.Ref, j *host.Job, now time.Time, out *entity.O
 		if t == nil && c == nil {
 			return
 		}
-		t = o.talk(ref)
-		if t.passes(now.UnixMilli()); c == nil {
+		t = o.conversation(ref)
+		if t.expireSanctions(now.UnixMilli()); c == nil {
 			return
 		}
 		if edit, ok := c.Req.(*pb.EditRequest); ok {
@@ -61,21 +61,23 @@ func (o *oracle) ruled(ref entity.Ref, j *host.Job, now time.Time, out *entity.O
 		}
 		for _, content := range sent {
 			if t.group && len(out.Events) > 0 && !t.mayWrite(c.Caller.User, content) {
-				o.w.fail("%s: %s has sent %v, although they may not; their restriction is %v", ref, c.Caller.User, content, t.law.restrictions[c.Caller.User])
+				o.w.fail("%s: %s has sent %v, although they may not; their restriction is %v", ref, c.Caller.User, content, t.rights.restrictions[c.Caller.User])
 			}
 		}
-		t.decreed(c, out.Reply, now)
+		t.recordRightsCall(c, out.Reply, now)
 	}
 }
 
-// passes ends the sanctions whose time is over.
-func (t *talk) passes(now int64) {
-	maps.DeleteFunc(t.law.restrictions, func(_ string, r *pb.Restriction) bool { return r.Until != 0 && r.Until <= now })
-	maps.DeleteFunc(t.banned, func(user string, _ bool) bool { return t.law.bannedUntil[user] != 0 && t.law.bannedUntil[user] <= now })
+// expireSanctions ends the sanctions whose time is over.
+func (t *conversationModel) expireSanctions(now int64) {
+	maps.DeleteFunc(t.rights.restrictions, func(_ string, r *pb.Restriction) bool { return r.Until != 0 && r.Until <= now })
+	maps.DeleteFunc(t.banned, func(user string, _ bool) bool {
+		return t.rights.bannedUntil[user] != 0 && t.rights.bannedUntil[user] <= now
+	})
 }
 
-func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
-	l := &t.law
+func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message, now time.Time) {
+	l := &t.rights
 	end := func(until int64) int64 {
 		if left := until - now.UnixMilli(); left < 30_000 || left > 366*86_400_000 {
 			return 0
@@ -125,26 +127,26 @@ func (t *talk) decreed(c *entity.Call, reply proto.Message, now time.Time) {
 			l.withheld = req.Permissions.GetWithheld()
 		}
 	case *pb.EditRequest:
-		t.keepsOriginal(req.Seq, req.Content)
+		t.recordOriginal(req.Seq, req.Content)
 	case *pb.RevokeRequest:
-		t.keepsOriginal(req.Seq, nil)
+		t.recordOriginal(req.Seq, nil)
 	}
 }
 
-// keepsOriginal notes the texts of a message that is edited or revoked, if the admin log may keep them.
-func (t *talk) keepsOriginal(seq uint64, after *pb.Content) {
+// recordOriginal notes the texts of a message that is edited or revoked, if the admin log may keep them.
+func (t *conversationModel) recordOriginal(seq uint64, after *pb.Content) {
 	_, copied := t.copies[seq]
-	if !t.group || !t.large && !t.channel && !t.forum.tribe || copied || t.later.ends[seq].kept != 0 || t.said[seq] == nil {
+	if !t.group || !t.large && !t.channel && !t.posts.tribe || copied || t.timers.expiries[seq].ttl != 0 || t.messages[seq] == nil {
 		return
 	}
-	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.said[seq].content, After: after}) // It was marshalled before.
-	for _, text := range word.FindAllString(string(raw), -1) {
-		t.law.originals[text] = true
+	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.messages[seq].content, After: after}) // It was marshalled before.
+	for _, text := range markerPattern.FindAllString(string(raw), -1) {
+		t.rights.originals[text] = true
 	}
 }
 
-// lapse keeps only the denials of somebody who leaves.
-func (l *law) lapse(user string) {
+// dropGrants keeps only the denials of somebody who leaves.
+func (l *rightsModel) dropGrants(user string) {
 	for id := range l.held[user] {
 		if l.held[user][id] = false; len(l.roles[id].GetDenies()) == 0 {
 			delete(l.held[user], id)
@@ -153,33 +155,33 @@ func (l *law) lapse(user string) {
 }
 
 // can reports whether a user has a right. usually says whether their rank gives it to them.
-func (t *talk) can(user string, right pb.Right_Kind, usually bool) bool {
-	denied := slices.Contains(t.law.restrictions[user].GetDenies(), right)
-	for id, whole := range t.law.held[user] {
-		denied = denied || slices.Contains(t.law.roles[id].GetDenies(), right)
-		usually = usually || whole && (!t.channel || t.roles[user] >= pb.Role_ADMIN) && slices.Contains(t.law.roles[id].GetAllows(), right)
+func (t *conversationModel) can(user string, right pb.Right_Kind, usually bool) bool {
+	denied := slices.Contains(t.rights.restrictions[user].GetDenies(), right)
+	for id, whole := range t.rights.held[user] {
+		denied = denied || slices.Contains(t.rights.roles[id].GetDenies(), right)
+		usually = usually || whole && (!t.channel || t.roles[user] >= pb.Role_ADMIN) && slices.Contains(t.rights.roles[id].GetAllows(), right)
 	}
-	return t.present(user) && usually && (!denied || t.roles[user] == pb.Role_OWNER)
+	return t.isMember(user) && usually && (!denied || t.roles[user] == pb.Role_OWNER)
 }
 
-func (t *talk) mayWrite(user string, content *pb.Content) bool {
-	pictures := t.roles[user] >= pb.Role_ADMIN || !slices.Contains(t.law.withheld, pb.Right_SEND_IMAGES)
-	return t.can(user, pb.Right_SEND, t.roles[user] >= t.later.speaks) && (content.GetImage() == nil || t.can(user, pb.Right_SEND_IMAGES, pictures))
+func (t *conversationModel) mayWrite(user string, content *pb.Content) bool {
+	images := t.roles[user] >= pb.Role_ADMIN || !slices.Contains(t.rights.withheld, pb.Right_SEND_IMAGES)
+	return t.can(user, pb.Right_SEND, t.roles[user] >= t.timers.minSenderRole) && (content.GetImage() == nil || t.can(user, pb.Right_SEND_IMAGES, images))
 }
 
-func (t *talk) mayBan(user string) bool {
+func (t *conversationModel) mayBan(user string) bool {
 	return t.can(user, pb.Right_BAN, t.roles[user] >= pb.Role_ADMIN)
 }
 
-// wrongLog describes what the admin log of a conversation must not have, or returns "".
-func (t *talk) wrongLog(now time.Time, acts ...*pb.AdminLogEntry) string {
+// checkAdminLog describes what the admin log of a conversation must not have, or returns "".
+func (t *conversationModel) checkAdminLog(now time.Time, acts ...*pb.AdminLogEntry) string {
 	for _, act := range acts {
 		if now.Sub(time.UnixMilli(act.At)) > 48*time.Hour+5*time.Minute {
 			return fmt.Sprintf("the admin log has an entry that is too old: %v", act)
 		}
 		raw, _ := proto.Marshal(act) // It was marshalled before.
-		for _, text := range word.FindAllString(string(raw), -1) {
-			if !t.law.originals[text] {
+		for _, text := range markerPattern.FindAllString(string(raw), -1) {
+			if !t.rights.originals[text] {
 				return fmt.Sprintf("the admin log has %q, which it must not keep", text)
 			}
 		}
@@ -187,13 +189,13 @@ func (t *talk) wrongLog(now time.Time, acts ...*pb.AdminLogEntry) string {
 	return ""
 }
 
-// police plans that an owner restricts somebody or gives them a role, and that they try to write all the same.
-func (d *driver) police() {
-	owner, id, ok := d.reign()
+// planRestriction plans that an owner restricts somebody or gives them a role, and that they try to write all the same.
+func (d *driver) planRestriction() {
+	owner, id, ok := d.chooseOwned()
 	if !ok {
 		return
 	}
-	whom := d.pick(slices.DeleteFunc(slices.Clone(people), func(user string) bool { return user == owner })...)
+	whom := d.pick(slices.DeleteFunc(slices.Clone(userIDs), func(user string) bool { return user == owner })...)
 	until := d.w.core.Now().Add(time.Duration(d.w.rng.IntN(2)) * 40 * time.Second).UnixMilli()
 	rights := []pb.Right_Kind{[]pb.Right_Kind{pb.Right_SEND, pb.Right_SEND, pb.Right_SEND_IMAGES, pb.Right_BAN}[d.w.rng.IntN(4)]}
 	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
@@ -201,12 +203,12 @@ func (d *driver) police() {
 	d.plan(whom, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 	d.plan(whom, "Groups.SetAttributes", &pb.SetMemberAttributesRequest{ConversationId: id, UserId: whom, Attributes: []*pb.MemberAttribute{{Key: "a", Value: "b"}}})
 	d.pause()
-	if d.one(2) {
-		d.appoint(owner, whom, rights)
+	if d.oneIn(2) {
+		d.planCustomRole(owner, whom, rights)
 	}
-	if d.one(4) {
-		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: whom, Until: until, DeleteMessages: d.one(2)})
-	} else if !d.one(4) {
+	if d.oneIn(4) {
+		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: whom, Until: until, DeleteMessages: d.oneIn(2)})
+	} else if !d.oneIn(4) {
 		d.plan(owner, "Groups.Restrict", &pb.RestrictMemberRequest{ConversationId: id, UserId: whom, Denies: []pb.Right_Kind{pb.Right_SEND}, Until: until})
 	}
 	d.pause()
@@ -219,53 +221,53 @@ func (d *driver) police() {
 	d.plan(owner, "Groups.AdminLog", &pb.AdminLogRequest{ConversationId: id})
 }
 
-// appoint plans that somebody gets a new role, which may then be changed or deleted.
-func (d *driver) appoint(owner, whom string, rights []pb.Right_Kind) {
-	id, next := d.talk.ref.ID, d.talk.law.lastRole+1
+// planCustomRole plans that somebody gets a new role, which may then be changed or deleted.
+func (d *driver) planCustomRole(owner, whom string, rights []pb.Right_Kind) {
+	id, next := d.conv.ref.ID, d.conv.rights.lastRole+1
 	role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: fmt.Sprint("role ", next), Denies: rights}
-	if d.one(3) {
+	if d.oneIn(3) {
 		role.Allows, role.Denies = rights, nil
 	}
 	d.plan(owner, "Groups.CreateRole", role)
 	d.pause()
 	d.plan(owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: id, UserId: whom, Give: []uint32{next}})
 	d.plan(owner, "Groups.SetTitle", &pb.SetMemberTitleRequest{ConversationId: id, UserId: whom, Title: "tenor"})
-	if d.one(3) {
+	if d.oneIn(3) {
 		d.plan(owner, "Groups.ChangeRole", &pb.ChangeCustomRoleRequest{ConversationId: id, RoleId: next, Name: role.Name, Denies: role.Allows})
-	} else if d.one(3) {
+	} else if d.oneIn(3) {
 		d.plan(owner, "Groups.DeleteRole", &pb.DeleteCustomRoleRequest{ConversationId: id, RoleId: next})
 	}
 }
 
-// knock plans that those who are outside try the latest link of a conversation, and ask to join it.
-func (d *driver) knock() {
-	owner, id, ok := d.reign()
+// planJoinRequests plans that those who are outside try the latest link of a conversation, and ask to join it.
+func (d *driver) planJoinRequests() {
+	owner, id, ok := d.chooseOwned()
 	if !ok {
 		return
 	}
 	d.plan(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_BY_REQUEST})
 	d.pause()
-	for _, user := range slices.DeleteFunc(d.shuffled(), d.talk.present) {
-		d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id, Link: d.talk.law.link})
+	for _, user := range slices.DeleteFunc(d.shuffledUsers(), d.conv.isMember) {
+		d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id, Link: d.conv.rights.link})
 		d.plan(user, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: id, Text: "please"})
-		if d.pause(); d.one(3) {
+		if d.pause(); d.oneIn(3) {
 			d.plan(user, "Groups.WithdrawRequest", &pb.WithdrawJoinRequestRequest{ConversationId: id})
 		}
-		d.plan(owner, "Groups.Decide", &pb.DecideJoinRequestRequest{ConversationId: id, UserId: user, Approve: !d.one(3)})
+		d.plan(owner, "Groups.Decide", &pb.DecideJoinRequestRequest{ConversationId: id, UserId: user, Approve: !d.oneIn(3)})
 	}
 	d.plan(owner, "Groups.CreateLink", &pb.CreateInviteLinkRequest{ConversationId: id, MaxUses: d.w.rng.Uint32N(2)})
-	if d.one(3) {
+	if d.oneIn(3) {
 		d.plan(owner, "Groups.RevokeLink", &pb.RevokeInviteLinkRequest{ConversationId: id, LinkId: 1})
 	}
 }
 
-// reign chooses a conversation that has an owner.
-func (d *driver) reign() (owner string, id uint64, ok bool) {
-	all := slices.DeleteFunc(d.talks(), func(t *talk) bool { return !t.group })
+// chooseOwned chooses a conversation that has an owner.
+func (d *driver) chooseOwned() (owner string, id uint64, ok bool) {
+	all := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group })
 	if len(all) == 0 {
 		return "", 0, false
 	}
-	d.talk = all[d.w.rng.IntN(len(all))]
-	i := slices.IndexFunc(people, func(user string) bool { return d.talk.present(user) && d.talk.roles[user] == pb.Role_OWNER })
-	return people[max(0, i)], d.talk.ref.ID, i >= 0
+	d.conv = all[d.w.rng.IntN(len(all))]
+	i := slices.IndexFunc(userIDs, func(user string) bool { return d.conv.isMember(user) && d.conv.roles[user] == pb.Role_OWNER })
+	return userIDs[max(0, i)], d.conv.ref.ID, i >= 0
 }

@@ -11,16 +11,16 @@ import (
 
 // These people sign in, and take each other's addresses. They do nothing else.
 var (
-	signers   = []string{"gil", "hal", "ivy"}
-	addresses = []string{"+first", "+second"}
+	signInUsers = []string{"gil", "hal", "ivy"}
+	addresses   = []string{"+first", "+second"}
 )
 
-func (d *driver) signer(user string) entity.Caller {
+func (d *driver) signInCaller(user string) entity.Caller {
 	t, _ := d.w.core.Tenant("east")
 	return entity.UserCaller(t, user, d.pick(devices...))
 }
 
-func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {
+func (d *driver) ownCall(who entity.Caller, req proto.Message) *entity.Call {
 	c, refused := d.w.reg.NewInternalCall(who, req)
 	if refused != nil {
 		panic("sim: " + refused.Msg)
@@ -28,56 +28,56 @@ func (d *driver) own(who entity.Caller, req proto.Message) *entity.Call {
 	return c
 }
 
-// signIn plans what the gateway calls when somebody signs in and changes their credentials. A power cut
+// planSignIn plans what the gateway calls when somebody signs in and changes their credentials. A power cut
 // may end it anywhere.
-func (d *driver) signIn() {
-	who, name := d.signer(d.pick(signers...)), d.pick(addresses...)
+func (d *driver) planSignIn() {
+	who, name := d.signInCaller(d.pick(signInUsers...)), d.pick(addresses...)
 	proved := func(way pb.Credential_Method, name string) *pb.VerifiedProof {
 		return &pb.VerifiedProof{Id: d.w.rng.Uint64(), Credential: &pb.Credential{Method: way, Name: name}}
 	}
 	first := proved(pb.Credential_PASSKEY, "passkey")
 	more := []proto.Message{
 		&pb.BeginAttemptRequest{Name: name, Id: 1},
-		&pb.TryCodeRequest{Name: name, Id: 1, Right: d.one(2)},
+		&pb.TryCodeRequest{Name: name, Id: 1, Right: d.oneIn(2)},
 		&pb.RotateRequest{Login: first.Id, Request: d.w.rng.Uint64N(2)},
 		&pb.RotateRequest{Login: first.Id},
 		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_SECOND_PASSWORD, "password")},
 		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" then"), NumberLost: true},
 		&pb.StoreCredentialRequest{Proved: proved(pb.Credential_PHONE, "+number of "+who.User+" now"), NumberLost: true},
 		&pb.SetResetRequest{Wanted: true},
-		&pb.SignInDeviceRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Reclaim: true, Replaces: d.pick(signers...)},
+		&pb.SignInDeviceRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Reclaim: true, Replaces: d.pick(signInUsers...)},
 	}
-	if d.one(3) { // The address is the anchor of this one, and a device in another network waits to take it back.
-		joe, anchor := d.signer("joe"), func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
+	if d.oneIn(3) { // The address is the anchor of this one, and a device in another network waits to take it back.
+		joe, anchor := d.signInCaller("joe"), func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
 		far := joe
 		far.Device = fmt.Sprint("far", d.w.rng.IntN(100))
 		d.planned = append(d.planned,
-			d.own(joe, &pb.SignInDeviceRequest{First: anchor(), Create: true}),
-			d.own(far, &pb.SignInDeviceRequest{First: anchor(), Reclaim: true, Network: far.Device}))
-		if d.one(2) {
-			d.planned = append(d.planned, d.own(joe, &pb.RejectReclaimRequest{Proved: anchor()}))
+			d.ownCall(joe, &pb.SignInDeviceRequest{First: anchor(), Create: true}),
+			d.ownCall(far, &pb.SignInDeviceRequest{First: anchor(), Reclaim: true, Network: far.Device}))
+		if d.oneIn(2) {
+			d.planned = append(d.planned, d.ownCall(joe, &pb.RejectReclaimRequest{Proved: anchor()}))
 		}
 	}
-	if who.User != signers[0] { // That one is erased, and the gateway reserves nothing for such a person.
-		more = append(more, &pb.ClaimLoginNameRequest{Name: name, Replaces: d.pick(signers...), Reserve: true})
+	if who.User != signInUsers[0] { // That one is erased, and the gateway reserves nothing for such a person.
+		more = append(more, &pb.ClaimLoginNameRequest{Name: name, Replaces: d.pick(signInUsers...), Reserve: true})
 	}
 	d.planned = append(d.planned,
-		d.own(who, &pb.SignInDeviceRequest{First: first, Create: true}),
-		d.own(who, &pb.StoreCredentialRequest{Proved: proved(pb.Credential_MAIL, name), Replaces: d.pick(signers...)}))
+		d.ownCall(who, &pb.SignInDeviceRequest{First: first, Create: true}),
+		d.ownCall(who, &pb.StoreCredentialRequest{Proved: proved(pb.Credential_MAIL, name), Replaces: d.pick(signInUsers...)}))
 	for _, req := range more {
-		if d.one(3) {
-			d.planned = append(d.planned, d.own(who, req))
+		if d.oneIn(3) {
+			d.planned = append(d.planned, d.ownCall(who, req))
 		}
 	}
 }
 
-// compareNames checks at the end that an address leads to whoever has it, so that no two have the same.
-func (d *driver) compareNames() {
+// compareAddresses checks at the end that an address leads to whoever has it, so that no two have the same.
+func (d *driver) compareAddresses() {
 	ask := func(user string, req proto.Message) proto.Message {
-		c := d.own(d.signer(user), req)
-		return d.w.reg.Query(d.w.check.durable, c, d.w.check.asker(c.To)).Reply
+		c := d.ownCall(d.signInCaller(user), req)
+		return d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To)).Reply
 	}
-	for _, user := range signers {
+	for _, user := range signInUsers {
 		if c := pb.FindCredential(ask(user, &pb.GetLoginStateRequest{}).(*pb.GetLoginStateResponse).Credentials, pb.Credential_MAIL, ""); c != nil {
 			if holder := ask(user, &pb.NameHolderRequest{Name: c.Name}).(*pb.NameHolderResponse); holder.UserId != user || holder.Reserved {
 				d.w.fail("%s has the address %s, which leads to %v", user, c.Name, holder)

@@ -23,37 +23,37 @@ type device struct {
 	begun  bool // it has completed a sync
 	asked  *entity.Call
 
-	has  map[uint64]*copied // by conversation
-	want map[uint64]copied  // during a sync: the position that it must reach in each conversation
+	has  map[uint64]*localConversation // by conversation
+	want map[uint64]localConversation  // during a sync: the position that it must reach in each conversation
 }
 
-// A copied is a device's copy of one conversation.
-type copied struct {
-	base    uint64 // it has the messages above this seq
-	through uint64 // and all events up to this one
-	floor   uint64 // some events below this one had already been deleted
-	entered int    // how often its owner had joined the conversation
-	said    map[uint64]*pb.Content
-	dialog  *pb.DialogItem
+// A localConversation is a device's copy of one conversation.
+type localConversation struct {
+	base     uint64 // it has the messages above this seq
+	through  uint64 // and all events up to this one
+	floor    uint64 // some events below this one had already been deleted
+	joins    int    // how often its owner had joined the conversation
+	messages map[uint64]*pb.Content
+	dialog   *pb.DialogItem
 }
 
 // device returns a user's device.
 func (o *oracle) device(owner entity.Caller) *device {
 	d := o.devices[owner]
 	if d == nil {
-		d = &device{owner: owner, has: map[uint64]*copied{}}
+		d = &device{owner: owner, has: map[uint64]*localConversation{}}
 		o.devices[owner] = d
 	}
 	return d
 }
 
-// owner returns a random user and device for a short connection.
-func (d *driver) owner() entity.Caller {
+// randomDeviceOwner returns a random user and device for a short connection.
+func (d *driver) randomDeviceOwner() entity.Caller {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
-	user := d.pick(people...)
+	user := d.pick(userIDs...)
 	return entity.UserCaller(t, user, "tablet")
 }
 
@@ -84,19 +84,19 @@ func (d *driver) syncAll(dev *device) {
 	}
 }
 
-// cutOff forgets the requests of devices that were not answered.
-func (o *oracle) cutOff() {
+// dropPendingSyncs forgets the requests of devices that were not answered.
+func (o *oracle) dropPendingSyncs() {
 	for _, dev := range o.devices {
 		dev.asked = nil
 	}
 }
 
-// synced checks a page and gives it to the device that requested it.
-func (o *oracle) synced(c *entity.Call, resp *pb.SyncResponse) string {
+// checkSyncPage checks a page and gives it to the device that requested it.
+func (o *oracle) checkSyncPage(c *entity.Call, resp *pb.SyncResponse) string {
 	for _, item := range resp.Dialogs {
 		if s := item.Dialog.State; s != nil {
-			t := o.talk(entity.Conversation(c.Caller.Tenant, item.Dialog.ConversationId))
-			if problem := o.wrongState(t, c.Caller.User, s); problem != "" {
+			t := o.conversation(entity.Conversation(c.Caller.Tenant, item.Dialog.ConversationId))
+			if problem := o.checkDialogState(t, c.Caller.User, s); problem != "" {
 				return problem
 			}
 		}
@@ -108,13 +108,13 @@ func (o *oracle) synced(c *entity.Call, resp *pb.SyncResponse) string {
 	dev.asked = nil
 	o.w.trace("  %s/%s receives %v", dev.owner.User, dev.owner.Device, resp)
 	if !dev.paging {
-		dev.want = o.wanted(dev)
+		dev.want = o.syncTargets(dev)
 	}
 	if resp.Reset_ {
 		return "its token was rejected"
 	}
 	for _, item := range resp.Dialogs {
-		if problem := o.take(dev, item); problem != "" {
+		if problem := o.applySyncedDialog(dev, item); problem != "" {
 			return fmt.Sprintf("conversation %d: %s", item.Dialog.ConversationId, problem)
 		}
 	}
@@ -124,10 +124,10 @@ func (o *oracle) synced(c *entity.Call, resp *pb.SyncResponse) string {
 	}
 	dev.begun = dev.token != ""
 	for id, want := range dev.want {
-		has, still := dev.has[id], o.dialogs[dev.owner.Ref()][id] == want.entered
+		has, still := dev.has[id], o.dialogs[dev.owner.Ref()][id] == want.joins
 		ref := entity.Conversation(dev.owner.Tenant, id)
 		floor := o.floor(ref, dev.owner.User)
-		if floor > want.through || has != nil && o.talk(ref).went(dev.owner.User, max(has.through, floor-1), want.through) {
+		if floor > want.through || has != nil && o.conversation(ref).allExpired(dev.owner.User, max(has.through, floor-1), want.through) {
 			continue // It was deleted in the meantime. The next sync reports that.
 		}
 		if still && (has == nil || has.through < want.through) {
@@ -137,21 +137,21 @@ func (o *oracle) synced(c *entity.Call, resp *pb.SyncResponse) string {
 	return ""
 }
 
-// wanted returns what a device must have at the end of a sync that begins now: every dialog up
+// syncTargets returns what a device must have at the end of a sync that begins now: every dialog up
 // to the current end of its log.
-func (o *oracle) wanted(dev *device) map[uint64]copied {
-	want := map[uint64]copied{}
+func (o *oracle) syncTargets(dev *device) map[uint64]localConversation {
+	want := map[uint64]localConversation{}
 	for id, entered := range o.dialogs[dev.owner.Ref()] {
 		if entered > 0 {
-			through := o.last(o.talk(entity.Conversation(dev.owner.Tenant, id)), dev.owner.User)
-			want[id] = copied{through: through, entered: entered}
+			through := o.lastReadable(o.conversation(entity.Conversation(dev.owner.Tenant, id)), dev.owner.User)
+			want[id] = localConversation{through: through, joins: entered}
 		}
 	}
 	return want
 }
 
-// take applies one dialog of a page to a device.
-func (o *oracle) take(dev *device, item *pb.SyncedDialog) string {
+// applySyncedDialog applies one dialog of a page to a device.
+func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 	id := item.Dialog.ConversationId
 	has := dev.has[id]
 	if item.Left {
@@ -163,41 +163,41 @@ func (o *oracle) take(dev *device, item *pb.SyncedDialog) string {
 	switch {
 	case dev.begun && has == nil && !item.Reset_:
 		return "a new dialog without a reset"
-	case item.Reset_ && has != nil && has.entered == entered && !o.mayReset(ref, dev.owner):
+	case item.Reset_ && has != nil && has.joins == entered && !o.mayReset(ref, dev.owner):
 		return "a reset without a reason"
 	case has == nil || item.Reset_:
 		if len(item.Events) > 0 {
 			return "events in a dialog that starts again"
 		}
-		dev.has[id] = &copied{
-			base: item.Through, through: item.Through, floor: o.floor(ref, dev.owner.User), entered: entered,
-			said: map[uint64]*pb.Content{}, dialog: item.Dialog,
+		dev.has[id] = &localConversation{
+			base: item.Through, through: item.Through, floor: o.floor(ref, dev.owner.User), joins: entered,
+			messages: map[uint64]*pb.Content{}, dialog: item.Dialog,
 		}
 		return ""
 	}
-	has.dialog, has.entered = item.Dialog, entered
+	has.dialog, has.joins = item.Dialog, entered
 	if item.More {
 		from := item.Events[0].Seq
 		if hole, ok := bodyOf(item.Events[0]).(*pb.Hole); ok {
 			from = hole.From // The seq of a hole is its last one.
 		}
 		has.base, has.through = from-1, from-1
-		maps.DeleteFunc(has.said, func(seq uint64, _ *pb.Content) bool { return seq <= has.base })
+		maps.DeleteFunc(has.messages, func(seq uint64, _ *pb.Content) bool { return seq <= has.base })
 	}
-	t := o.talk(ref)
+	t := o.conversation(ref)
 	if len(t.members[dev.owner.User]) != entered {
 		has.through = item.Through // The user has joined again, but the dialog does not say so yet.
-		if t.pair.closed {         // Or a side that never had an event was closed, which the oracle does not count.
+		if t.direct.closed {       // Or a side that never had an event was closed, which the oracle does not count.
 			has.base = item.Through
-			clear(has.said)
+			clear(has.messages)
 		}
 		return ""
 	}
-	if problem := o.follow(has, t, dev.owner.User, item); problem != "" {
+	if problem := o.applyMissedEvents(has, t, dev.owner.User, item); problem != "" {
 		return problem
 	}
 	for _, seq := range item.Hidden {
-		delete(has.said, seq)
+		delete(has.messages, seq)
 	}
 	return ""
 }
@@ -206,7 +206,7 @@ func (o *oracle) take(dev *device, item *pb.SyncedDialog) string {
 // deleted many messages for themselves, or messages may have changed behind a closed side.
 func (o *oracle) mayReset(ref entity.Ref, owner entity.Caller) bool {
 	const remembered = 64
-	return o.floor(ref, owner.User) > 1 || o.talk(ref).hides[owner.User] > remembered || o.talk(ref).pair.closed
+	return o.floor(ref, owner.User) > 1 || o.conversation(ref).deleteCounts[owner.User] > remembered || o.conversation(ref).direct.closed
 }
 
 // floor returns the seq from which a log is complete. The kernel decides when old events are
@@ -218,15 +218,15 @@ func (o *oracle) floor(ref entity.Ref, user string) uint64 {
 
 // bodyOf returns the body of an event in a reply.
 func bodyOf(e *pb.Event) proto.Message {
-	_, body := openEvent(e)
+	_, body := decodeEvent(e)
 	return body
 }
 
-// follow applies missed events. They must be exactly the events that the user may see.
-func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog) string {
+// applyMissedEvents applies missed events. They must be exactly the events that the user may see.
+func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel, user string, item *pb.SyncedDialog) string {
 	at := has.through
 	for _, e := range item.Events {
-		name, body := openEvent(e)
+		name, body := decodeEvent(e)
 		from := e.Seq
 		if hole, ok := body.(*pb.Hole); ok {
 			from = hole.From
@@ -235,30 +235,30 @@ func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog
 			return fmt.Sprintf("%s %d is out of order: it comes after %d and must be at most %d", name, e.Seq, at, item.Through)
 		}
 		for seq := max(at+1, has.floor); seq < e.Seq; seq++ {
-			if t.may(user, seq) && !t.gone[seq] {
+			if t.mayRead(user, seq) && !t.expired[seq] {
 				return fmt.Sprintf("event %d is missing", seq)
 			}
 		}
 		at = e.Seq
-		if _, veiled := body.(*pb.Stub); veiled != (t.veils(e.Seq) && t.within(user, e.Seq)) {
+		if _, isStub := body.(*pb.Stub); isStub != (t.needsStub(e.Seq) && t.inReadableRange(user, e.Seq)) {
 			return fmt.Sprintf("wrong %s %d: a sync has veils in place of the posts that are not for all, and of nothing else", name, e.Seq)
-		} else if veiled {
+		} else if isStub {
 			continue
 		}
-		if _, ok := body.(*pb.Hole); ok != !t.may(user, e.Seq) {
-			return fmt.Sprintf("wrong %s %d: may read this event = %v", name, e.Seq, t.may(user, e.Seq))
+		if _, ok := body.(*pb.Hole); ok != !t.mayRead(user, e.Seq) {
+			return fmt.Sprintf("wrong %s %d: may read this event = %v", name, e.Seq, t.mayRead(user, e.Seq))
 		}
-		if problem := o.apply(has, t, user, e.Seq, body); problem != "" {
+		if problem := o.applyToDevice(has, t, user, e.Seq, body); problem != "" {
 			return problem
 		}
 	}
 	for seq := max(at+1, has.floor); seq <= item.Through; seq++ {
-		if t.may(user, seq) && !t.gone[seq] {
+		if t.mayRead(user, seq) && !t.expired[seq] {
 			return fmt.Sprintf("event %d is missing", seq)
 		}
 	}
 	// Who deletes the chat with a blocked person loses its log at once, and the dialog a moment later.
-	deleted := item.Dialog.GetSide() == pb.Side_CLOSED && !t.within(user, has.through)
+	deleted := item.Dialog.GetSide() == pb.Side_CLOSED && !t.inReadableRange(user, has.through)
 	if item.Through < has.through && !deleted {
 		return fmt.Sprintf("the log ends at %d, but the device already had it up to %d", item.Through, has.through)
 	}
@@ -266,22 +266,22 @@ func (o *oracle) follow(has *copied, t *talk, user string, item *pb.SyncedDialog
 	return ""
 }
 
-// apply changes the device's copy in the same way as a client.
-func (o *oracle) apply(has *copied, t *talk, user string, seq uint64, body proto.Message) string {
+// applyToDevice changes the device's copy in the same way as a client.
+func (o *oracle) applyToDevice(has *localConversation, t *conversationModel, user string, seq uint64, body proto.Message) string {
 	switch b := body.(type) {
 	case *pb.MessageSent:
-		has.said[seq] = b.Content
-		return o.wrongMessage(t, user, seq, b)
+		has.messages[seq] = b.Content
+		return o.checkMessage(t, user, seq, b)
 	case *pb.MessageEdited:
-		if _, ok := has.said[b.Seq]; ok && b.Message != nil {
-			has.said[b.Seq] = b.Message.Content
+		if _, ok := has.messages[b.Seq]; ok && b.Message != nil {
+			has.messages[b.Seq] = b.Message.Content
 		}
 	case *pb.MessageRevoked:
-		if _, ok := has.said[b.Seq]; ok {
-			has.said[b.Seq] = nil
+		if _, ok := has.messages[b.Seq]; ok {
+			has.messages[b.Seq] = nil
 		}
 	case *pb.MessagesExpired:
-		maps.DeleteFunc(has.said, func(seq uint64, _ *pb.Content) bool { return seq >= b.From && seq <= b.Through })
+		maps.DeleteFunc(has.messages, func(seq uint64, _ *pb.Content) bool { return seq >= b.From && seq <= b.Through })
 	}
 	return ""
 }
@@ -297,7 +297,7 @@ func (d *driver) compareDevices() {
 	for _, owner := range owners {
 		d.syncAll(o.devices[owner])
 		list := map[uint64]*pb.DialogItem{}
-		for _, req := range lists() {
+		for _, req := range dialogListRequests() {
 			call, refused := d.w.reg.NewCall(d.w.reg.ByName("Dialogs.List"), owner, req)
 			if refused != nil {
 				d.w.fail("Dialogs.List: %s", refused.Msg)
@@ -323,30 +323,30 @@ func (d *driver) compareDevices() {
 // list of dialogs.
 func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) string {
 	got := slices.DeleteFunc(slices.Sorted(maps.Keys(dev.has)), func(id uint64) bool {
-		return o.talk(entity.Conversation(dev.owner.Tenant, id)).emptyRequest(dev.owner.User)
+		return o.conversation(entity.Conversation(dev.owner.Tenant, id)).emptyRequest(dev.owner.User)
 	})
 	if want := slices.Sorted(maps.Keys(list)); !slices.Equal(got, want) {
 		return fmt.Sprintf("it has the dialogs %v, want %v", got, want)
 	}
 	for id, item := range list {
-		has, t := dev.has[id], o.talk(entity.Conversation(dev.owner.Tenant, id))
+		has, t := dev.has[id], o.conversation(entity.Conversation(dev.owner.Tenant, id))
 		want := map[uint64]*pb.Content{}
-		for seq, s := range t.said {
-			if seq > has.base && t.may(dev.owner.User, seq) {
+		for seq, s := range t.messages {
+			if seq > has.base && t.mayRead(dev.owner.User, seq) {
 				want[seq] = s.content
 			}
 		}
-		for seq := range t.said { // Devices ask for these each time.
-			if t.veils(seq) || t.forum.wasVeiled[seq] {
+		for seq := range t.messages { // Devices ask for these each time.
+			if t.needsStub(seq) || t.posts.wasRestricted[seq] {
 				delete(want, seq)
-				delete(has.said, seq)
+				delete(has.messages, seq)
 			}
 		}
-		same := maps.EqualFunc(has.said, want, func(a, b *pb.Content) bool { return proto.Equal(a, b) })
+		same := maps.EqualFunc(has.messages, want, func(a, b *pb.Content) bool { return proto.Equal(a, b) })
 		got, now := has.dialog.State, item.State
 		switch {
 		case !same:
-			return fmt.Sprintf("it has the messages %v in conversation %d, want %v", has.said, id, want)
+			return fmt.Sprintf("it has the messages %v in conversation %d, want %v", has.messages, id, want)
 		case has.dialog.Side != item.Side:
 			return fmt.Sprintf("conversation %d has the side %v, want %v", id, has.dialog.Side, item.Side)
 		case !proto.Equal(has.dialog.Settings, item.Settings):

@@ -20,30 +20,30 @@ import (
 // done. Then each action that was due must have happened exactly once, and no row may contain
 // a text that nobody may read any more.
 
-// later holds the scheduled actions of a conversation.
-type later struct {
-	waiting map[scheduled]*pb.ScheduledItem
-	leaving []leaving // messages that are due, but not yet settled; the oldest first
+// timersModel holds the scheduled actions of a conversation.
+type timersModel struct {
+	waiting map[scheduledKey]*pb.ScheduledItem
+	due     []dueMessage // messages that are due, but not yet settled; the oldest first
 
-	kept uint32            // how long new messages are kept, in seconds; 0: for ever
-	ends map[uint64]ending // when messages expire, by seq
+	ttl      uint32            // how long new messages are kept, in seconds; 0: for ever
+	expiries map[uint64]expiry // when messages expire, by seq
 
-	speaks pb.Role // who may send messages
+	minSenderRole pb.Role // who may send messages
 }
 
-// ending holds the time at which a message was sent, an upper bound for that time if the clock
+// expiry holds the time at which a message was sent, an upper bound for that time if the clock
 // was set back since, and how long the conversation keeps the message (0: for ever). All are in
 // milliseconds.
-type ending struct {
-	sent, past, kept int64
-	least            int64 // the time to which the clock was set back, which may be hours before past
+type expiry struct {
+	sent, past, ttl int64
+	least           int64 // the time to which the clock was set back, which may be hours before past
 }
 
 // at returns when the message expires, according to what is known at the time now; 0: never.
-func (e ending) at(now int64) int64 { return e.after(now, e.kept) }
+func (e expiry) at(now int64) int64 { return e.after(now, e.ttl) }
 
 // after returns when the message is older than life.
-func (e ending) after(now, life int64) int64 {
+func (e expiry) after(now, life int64) int64 {
 	switch {
 	case life <= 0:
 		return 0
@@ -54,17 +54,17 @@ func (e ending) after(now, life int64) int64 {
 }
 
 // setBack records that all messages so far were sent by now, after the clock was set back to a time.
-func (l *later) setBack(to, now int64) {
-	for seq, e := range l.ends {
-		l.ends[seq] = ending{e.sent, min(e.past, now), e.kept, min(e.least, to)}
+func (l *timersModel) setBack(to, now int64) {
+	for seq, e := range l.expiries {
+		l.expiries[seq] = expiry{e.sent, min(e.past, now), e.ttl, min(e.least, to)}
 	}
 }
 
-// behind reports whether a message may stay longer. Messages expire in order, so it has to wait for an
+// mayBeLate reports whether a message may stay longer. Messages expire in order, so it has to wait for an
 // earlier one that expires later, because the clock was set back between them. And it may be younger than
 // it seems, if the time was behind.
-func (l *later) behind(seq uint64, now int64, lags map[[2]int64]int64) bool {
-	for before, e := range l.ends {
+func (l *timersModel) mayBeLate(seq uint64, now int64, lags map[[2]int64]int64) bool {
+	for before, e := range l.expiries {
 		end := e.at(now)
 		for during, by := range lags {
 			if end != 0 && during[0] < e.sent && e.sent <= during[1] {
@@ -78,13 +78,13 @@ func (l *later) behind(seq uint64, now int64, lags map[[2]int64]int64) bool {
 	return false
 }
 
-// scheduled identifies a scheduled message.
-type scheduled struct {
+// scheduledKey identifies a scheduled message.
+type scheduledKey struct {
 	author string
 	id     uint64
 }
 
-type leaving struct {
+type dueMessage struct {
 	author string
 	what   *pb.SendRequest
 	item   *pb.ScheduledItem
@@ -92,54 +92,54 @@ type leaving struct {
 	gone   bool // its tribe was dissolved meanwhile
 }
 
-func newLater() later {
-	return later{waiting: map[scheduled]*pb.ScheduledItem{}, ends: map[uint64]ending{}}
+func newTimersModel() timersModel {
+	return timersModel{waiting: map[scheduledKey]*pb.ScheduledItem{}, expiries: map[uint64]expiry{}}
 }
 
-// timed returns a function that learns from a Step about scheduled actions. It runs before
+// observeTimers returns a function that learns from a Step about scheduled actions. It runs before
 // those for the events.
-func (o *oracle) timed(b *host.Activation, j *host.Job, turn entity.Env, out *entity.Outcome) func() {
+func (o *oracle) observeTimers(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) func() {
 	ref := b.Ref()
-	if wrong := o.w.wrong(turn.Now); wrong != "" {
+	if wrong := o.w.checkTime(env.Now); wrong != "" {
 		o.w.fail("%s on %s: %s", jobName(j), ref, wrong)
 	}
-	for _, l := range turn.Lags {
+	for _, l := range env.Lags {
 		during := [2]int64{l.From, l.Through}
 		o.w.lags[during] = max(o.w.lags[during], l.By)
 	}
-	speaks, changed := speakers(ref, out.Writes)
-	var learn func(*talk)
+	speaks, changed := minSenderRole(ref, out.Writes)
+	var learn func(*conversationModel)
 	switch {
 	case ref.Kind != pb.Kind_CONVERSATION:
 	case j.Call() != nil && out.Err == nil && !out.Repeat:
-		learn = func(t *talk) { t.later.asked(j.Call(), out.Reply, turn.Now) }
+		learn = func(t *conversationModel) { t.timers.recordCall(j.Call(), out.Reply, env.Now) }
 	case j.Due() != nil && j.DeadLetterReason() == "":
-		learn = o.fired(j.Due(), turn, out)
+		learn = o.observeFiredTimer(j.Due(), env, out)
 	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Duplicate:
-		learn = func(t *talk) { o.sent(t, j.Tell().Call, out.Err) }
+		learn = func(t *conversationModel) { o.checkScheduledSend(t, j.Tell().Call, out.Err) }
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.FinishScheduled" && !out.Duplicate:
-		learn = o.settled
+		learn = o.recordSettled
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Duplicate:
-		learn = o.dropped
+		learn = o.dropScheduled
 	}
 	if learn == nil && !changed {
 		return func() {}
 	}
 	return func() {
-		t := o.talk(ref)
+		t := o.conversation(ref)
 		if learn != nil {
 			learn(t)
 		}
 		if changed {
-			t.later.speaks = speaks
+			t.timers.minSenderRole = speaks
 		}
 	}
 }
 
 var conversationTable = byte(proto.GetExtension((&pb.Conversation{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// speakers returns which role may send messages, if a Step has changed that.
-func speakers(ref entity.Ref, writes []entity.Write) (least pb.Role, changed bool) {
+// minSenderRole returns which role may send messages, if a Step has changed that.
+func minSenderRole(ref entity.Ref, writes []entity.Write) (least pb.Role, changed bool) {
 	for _, w := range writes {
 		row := &pb.Conversation{}
 		if ref.Kind == pb.Kind_CONVERSATION && w.Val != nil && w.Key[kindAt] == byte(ref.Kind) && w.Key[tableAt] == conversationTable &&
@@ -150,15 +150,15 @@ func speakers(ref entity.Ref, writes []entity.Write) (least pb.Role, changed boo
 	return least, changed
 }
 
-// asked learns from a successful call.
-func (l *later) asked(c *entity.Call, reply proto.Message, now time.Time) {
+// recordCall learns from a successful call.
+func (l *timersModel) recordCall(c *entity.Call, reply proto.Message, now time.Time) {
 	author := c.Caller.User
 	switch req := c.Req.(type) {
 	case *pb.ScheduleRequest:
 		id := reply.(*pb.ScheduleResponse).Id
-		l.waiting[scheduled{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At}
+		l.waiting[scheduledKey{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At}
 	case *pb.ChangeScheduledRequest:
-		item := l.waiting[scheduled{author, req.Id}]
+		item := l.waiting[scheduledKey{author, req.Id}]
 		if item.Refused = false; req.Content != nil {
 			item.Content = req.Content
 		}
@@ -169,14 +169,14 @@ func (l *later) asked(c *entity.Call, reply proto.Message, now time.Time) {
 			item.At = now.UnixMilli() + 1
 		}
 	case *pb.CancelScheduledRequest:
-		delete(l.waiting, scheduled{author, req.Id})
+		delete(l.waiting, scheduledKey{author, req.Id})
 	}
 }
 
-// fired checks the time at which a timer fires, and follows scheduled messages that are due.
-func (o *oracle) fired(d *entity.DueTimer, turn entity.Env, out *entity.Outcome) func(*talk) {
+// observeFiredTimer checks the time at which a timer fires, and follows scheduled messages that are due.
+func (o *oracle) observeFiredTimer(d *entity.DueTimer, env entity.Env, out *entity.Outcome) func(*conversationModel) {
 	switch {
-	case !out.Duplicate && out.Err == nil && d.At > turn.Now.UnixMilli() && !o.w.setBack:
+	case !out.Duplicate && out.Err == nil && d.At > env.Now.UnixMilli() && !o.w.setBack:
 		o.w.fail("a timer of %s on %s has fired too early; its time is %d", d.Method(), d.Ref, d.At)
 	case out.Err != nil && out.Err.Code != entity.Overloaded: // Then it fires again.
 		o.w.fail("a timer of %s on %s was refused: %s", d.Method(), d.Ref, out.Err.Msg)
@@ -191,13 +191,13 @@ func (o *oracle) fired(d *entity.DueTimer, turn entity.Env, out *entity.Outcome)
 			deleted = append(deleted, key.Id)
 		}
 	}
-	return func(t *talk) {
-		maps.DeleteFunc(t.later.waiting, func(name scheduled, item *pb.ScheduledItem) bool {
-			return item.Refused && dueOf(item) <= turn.Now.UnixMilli() && slices.Contains(deleted, name.id)
+	return func(t *conversationModel) {
+		maps.DeleteFunc(t.timers.waiting, func(name scheduledKey, item *pb.ScheduledItem) bool {
+			return item.Refused && dueOf(item) <= env.Now.UnixMilli() && slices.Contains(deleted, name.id)
 		})
 		for i, tell := range out.Tells {
 			if settle, is := tell.Call.Req.(*pb.FinishScheduledRequest); is {
-				o.leaves(t, out.Tells[i-1].Call, settle.Id, turn.Now)
+				o.recordDue(t, out.Tells[i-1].Call, settle.Id, env.Now)
 			}
 		}
 	}
@@ -211,64 +211,64 @@ func dueOf(item *pb.ScheduledItem) int64 {
 	return item.At
 }
 
-// leaves moves a message that is being sent out of the waiting ones.
-func (o *oracle) leaves(t *talk, c entity.Call, id uint64, now time.Time) {
-	what, name := c.Req.(*pb.SendRequest), scheduled{c.Caller.User, id}
-	item := t.later.waiting[name]
+// recordDue moves a message that is being sent out of the waiting ones.
+func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now time.Time) {
+	what, name := c.Req.(*pb.SendRequest), scheduledKey{c.Caller.User, id}
+	item := t.timers.waiting[name]
 	answers := what.Reply == nil || proto.Equal(item.GetReply(), what.Reply) // The message that it replies to may have been deleted.
 	if item == nil || item.Refused || item.At > now.UnixMilli() || !proto.Equal(item.Content, what.Content) || !answers {
 		o.w.fail("%s: a message that %s has not scheduled, or not for this time, is being sent: %v", t.ref, c.Caller.User, what)
 		return
 	}
-	delete(t.later.waiting, name)
-	t.later.leaving = append(t.later.leaving, leaving{author: name.author, what: what, item: item})
+	delete(t.timers.waiting, name)
+	t.timers.due = append(t.timers.due, dueMessage{author: name.author, what: what, item: item})
 }
 
-// settled returns a message that was refused to its author's list.
-func (o *oracle) settled(t *talk) {
-	if len(t.later.leaving) == 0 || !t.later.leaving[0].tried {
+// recordSettled returns a message that was refused to its author's list.
+func (o *oracle) recordSettled(t *conversationModel) {
+	if len(t.timers.due) == 0 || !t.timers.due[0].tried {
 		o.w.fail("%s: a scheduled message is settled before it was sent", t.ref)
 		return
 	}
-	if l := t.later.leaving[0]; l.item.Refused && !l.gone {
-		t.later.waiting[scheduled{l.author, l.item.Id}] = l.item
+	if l := t.timers.due[0]; l.item.Refused && !l.gone {
+		t.timers.waiting[scheduledKey{l.author, l.item.Id}] = l.item
 	}
-	t.later.leaving = t.later.leaving[1:]
+	t.timers.due = t.timers.due[1:]
 }
 
-// dropped forgets what was scheduled for a tribe that is dissolved.
-func (o *oracle) dropped(t *talk) {
-	if t.dissolved == 0 || !t.forum.tribe {
+// dropScheduled forgets what was scheduled for a tribe that is dissolved.
+func (o *oracle) dropScheduled(t *conversationModel) {
+	if t.dissolved == 0 || !t.posts.tribe {
 		o.w.fail("%s: scheduled messages are deleted, but it is not a dissolved tribe", t.ref)
 	}
-	clear(t.later.waiting)
-	for i := range t.later.leaving {
-		t.later.leaving[i].gone = true
+	clear(t.timers.waiting)
+	for i := range t.timers.due {
+		t.timers.due[i].gone = true
 	}
 }
 
-// sent checks whether a scheduled message was correctly sent or refused.
-func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
+// checkScheduledSend checks whether a scheduled message was correctly sent or refused.
+func (o *oracle) checkScheduledSend(t *conversationModel, c entity.Call, refused *entity.Error) {
 	if refused != nil && refused.Code == entity.Overloaded {
 		return // The server tries again later.
 	}
 	user := c.Caller.User
-	i := slices.IndexFunc(t.later.leaving, func(l leaving) bool { return !l.tried && l.author == user && proto.Equal(l.what, c.Req) })
+	i := slices.IndexFunc(t.timers.due, func(l dueMessage) bool { return !l.tried && l.author == user && proto.Equal(l.what, c.Req) })
 	if i < 0 {
 		o.w.fail("%s: a scheduled message of %s was sent twice: %v", t.ref, user, c.Req)
 		return
 	}
 	// The message that it replies to may have been deleted.
-	replies := t.later.leaving[i].what.Reply.GetSeq() != 0
-	t.later.leaving[i].tried, t.later.leaving[i].item.Refused = true, refused != nil
+	replies := t.timers.due[i].what.Reply.GetSeq() != 0
+	t.timers.due[i].tried, t.timers.due[i].item.Refused = true, refused != nil
 	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
-	if refused != nil && refused.Code == entity.Denied && t.pair.waits != "" {
+	if refused != nil && refused.Code == entity.Denied && t.direct.waits != "" {
 		return // The other person has not accepted a request yet.
 	}
-	if refused != nil && refused.Code == entity.TooLarge && len(t.awaited()) > 0 {
+	if refused != nil && refused.Code == entity.TooLarge && len(t.openQuestions()) > 0 {
 		return // It is one question too many.
 	}
-	if refused != nil && (t.forum.frozen || t.forum.under != nil) {
+	if refused != nil && (t.posts.frozen || t.posts.parent != nil) {
 		return // A tribe may have denied it.
 	}
 	if may && refused != nil && !replies || !may && refused == nil {
@@ -276,22 +276,22 @@ func (o *oracle) sent(t *talk, c entity.Call, refused *entity.Error) {
 	}
 }
 
-// keeping learns from an event how long messages are kept, and checks that none expires too
+// recordRetention learns from an event how long messages are kept, and checks that none expires too
 // early. It runs before everything else that learns from the event.
-func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
+func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.AutoDeleteChanged:
-		t.later.kept = b.Seconds
+		t.timers.ttl = b.Seconds
 	case *pb.MessageSent:
-		t.later.ends[e.Seq] = ending{e.At, e.At, int64(t.later.kept) * 1000, e.At}
+		t.timers.expiries[e.Seq] = expiry{e.At, e.At, int64(t.timers.ttl) * 1000, e.At}
 	case *pb.MessagesExpired:
-		if t.pair.clearing != nil || t.dissolved != 0 && (t.forum.tribe || t.forum.post != 0) {
+		if t.direct.clearing != nil || t.dissolved != 0 && (t.posts.tribe || t.posts.post != 0) {
 			return
 		}
 		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
 		due := func(end int64) bool { return end != 0 && end <= e.At+o.w.slack() }
-		for seq := range t.said {
-			end := t.later.ends[seq]
+		for seq := range t.messages {
+			end := t.timers.expiries[seq]
 			if end.sent > e.At && o.w.earlier != 0 { // The node may have noticed that before the oracle.
 				end.past = min(end.past, end.least, o.w.earlier)
 			}
@@ -302,17 +302,17 @@ func (o *oracle) keeping(t *talk, e *entity.Event, body proto.Message) {
 	}
 }
 
-// wrongScheduled describes the error in a list of a user's scheduled messages, or returns "".
-func (o *oracle) wrongScheduled(c *entity.Call, resp *pb.ScheduledResponse) string {
-	t, listed := o.talk(c.To), 0
+// checkScheduled describes the error in a list of a user's scheduled messages, or returns "".
+func (o *oracle) checkScheduled(c *entity.Call, resp *pb.ScheduledResponse) string {
+	t, listed := o.conversation(c.To), 0
 	after := c.Req.(*pb.ScheduledRequest).After
 	for _, item := range resp.Messages {
-		if want := t.later.waiting[scheduled{c.Caller.User, item.Id}]; item.Id <= after || !proto.Equal(item, want) {
+		if want := t.timers.waiting[scheduledKey{c.Caller.User, item.Id}]; item.Id <= after || !proto.Equal(item, want) {
 			return fmt.Sprintf("scheduled message %d is wrong, want %v", item.Id, want)
 		}
 		listed++
 	}
-	for name := range t.later.waiting {
+	for name := range t.timers.waiting {
 		if name.author == c.Caller.User && name.id > after {
 			listed--
 		}
@@ -323,19 +323,19 @@ func (o *oracle) wrongScheduled(c *entity.Call, resp *pb.ScheduledResponse) stri
 	return ""
 }
 
-// overdue describes an action that should have happened by the time now, or returns "".
-func (o *oracle) overdue(now time.Time) string {
+// checkOverdue describes an action that should have happened by the time now, or returns "".
+func (o *oracle) checkOverdue(now time.Time) string {
 	for ref, t := range o.conversations {
-		for name, item := range t.later.waiting {
+		for name, item := range t.timers.waiting {
 			if dueOf(item) <= now.UnixMilli() {
 				return fmt.Sprintf("%s: message %d of %s, scheduled for %d, was not sent", ref, name.id, name.author, item.At)
 			}
 		}
-		for _, l := range t.later.leaving {
+		for _, l := range t.timers.due {
 			return fmt.Sprintf("%s: a scheduled message of %s was due, but is not in the log: %v", ref, l.author, l.what)
 		}
-		for seq, end := range t.later.ends {
-			if at := end.at(now.UnixMilli()); t.said[seq] != nil && at != 0 && at <= now.UnixMilli() && !t.later.behind(seq, now.UnixMilli(), o.w.lags) {
+		for seq, end := range t.timers.expiries {
+			if at := end.at(now.UnixMilli()); t.messages[seq] != nil && at != 0 && at <= now.UnixMilli() && !t.timers.mayBeLate(seq, now.UnixMilli(), o.w.lags) {
 				return fmt.Sprintf("%s: message %d should have expired at %d, but still exists", ref, seq, end.at(now.UnixMilli()))
 			}
 		}
@@ -343,85 +343,85 @@ func (o *oracle) overdue(now time.Time) string {
 	return ""
 }
 
-// word matches the mark that the driver adds to each text, so that it can be found in any row.
-var word = regexp.MustCompile(`word\d+\n`)
+// markerPattern matches the mark that the driver adds to each text, so that it can be found in any row.
+var markerPattern = regexp.MustCompile(`word\d+\n`)
 
-// words returns the texts that somebody may still read or that are scheduled.
-func (o *oracle) words() map[string]bool {
-	if o.readableAt == o.w.check.group && o.readable != nil {
+// readableMarkers returns the texts that somebody may still read or that are scheduled.
+func (o *oracle) readableMarkers() map[string]bool {
+	if o.readableAt == o.w.check.commits && o.readable != nil {
 		return o.readable
 	}
 	all := map[string]bool{}
 	note := func(c *pb.Content) {
-		for _, text := range word.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(), -1) {
+		for _, text := range markerPattern.FindAllString(c.GetText().GetText()+c.GetCustom().GetData()+c.GetImage().GetCaption()+c.GetPost().GetText().GetText(), -1) {
 			all[text] = true
 		}
 	}
 	for _, t := range o.conversations {
-		for _, said := range t.said {
+		for _, said := range t.messages {
 			note(said.content)
 		}
 		for _, q := range t.questions {
-			if !q.ended || t.stands(q.answer) {
+			if !q.ended || t.exists(q.answer) {
 				note(pb.TextContent(q.text))
 			}
 		}
-		for _, item := range t.later.waiting {
+		for _, item := range t.timers.waiting {
 			note(item.Content)
 		}
-		for _, l := range t.later.leaving {
+		for _, l := range t.timers.due {
 			note(l.what.Content)
 		}
 	}
-	o.readable, o.readableAt = all, o.w.check.group
+	o.readable, o.readableAt = all, o.w.check.commits
 	return all
 }
 
-// gone returns a text in m that nobody may read any more, or "".
-func (o *oracle) gone(m proto.Message) string {
+// findDeletedMarker returns a text in m that nobody may read any more, or "".
+func (o *oracle) findDeletedMarker(m proto.Message) string {
 	raw, err := proto.Marshal(m)
 	if err != nil {
 		return err.Error()
 	}
-	for _, text := range word.FindAllString(string(raw), -1) {
-		if !o.words()[text] {
+	for _, text := range markerPattern.FindAllString(string(raw), -1) {
+		if !o.readableMarkers()[text] {
 			return text
 		}
 	}
 	return ""
 }
 
-// regret usually makes a call that changes or cancels a scheduled message refer to an existing
+// targetScheduledMessage usually makes a call that changes or cancels a scheduled message refer to an existing
 // one, with its author as the caller.
-func (d *driver) regret(method string, caller *entity.Caller) {
+func (d *driver) targetScheduledMessage(method string, caller *entity.Caller) {
 	d.item = 0
-	if method != "Timers.ChangeScheduled" && method != "Timers.CancelScheduled" || d.one(8) {
+	if method != "Timers.ChangeScheduled" && method != "Timers.CancelScheduled" || d.oneIn(8) {
 		return
 	}
-	talks := slices.DeleteFunc(d.talks(), func(t *talk) bool { return len(t.later.waiting) == 0 })
-	if len(talks) == 0 {
+	convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return len(t.timers.waiting) == 0 })
+	if len(convs) == 0 {
 		return
 	}
-	d.talk = talks[d.w.rng.IntN(len(talks))]
-	names := slices.SortedFunc(maps.Keys(d.talk.later.waiting), func(a, b scheduled) int {
+	d.conv = convs[d.w.rng.IntN(len(convs))]
+	names := slices.SortedFunc(maps.Keys(d.conv.timers.waiting), func(a, b scheduledKey) int {
 		return cmp.Or(cmp.Compare(a.author, b.author), cmp.Compare(a.id, b.id))
 	})
 	name := names[d.w.rng.IntN(len(names))]
 	d.item = name.id
-	caller.Tenant, caller.User = d.talk.ref.Tenant, name.author
+	caller.Tenant, caller.User = d.conv.ref.Tenant, name.author
 	caller.Number = entity.UserNumber(caller.Tenant, caller.User)
 }
 
-// rest waits until there is nothing left to do, lets a few seconds pass, and checks everything
+// settleAndCheck waits until there is nothing left to do, lets a few seconds pass, and checks everything
 // that should have happened.
-func (d *driver) rest() {
+func (d *driver) settleAndCheck() {
 	w := d.w
 	w.settle()
 	now := w.core.Now()
 	for range 3 {
 		w.sweep()
 		w.settle()
-		w.pass(time.Second)
+		w.advance(time.Second)
 	}
 	if slices.ContainsFunc(w.check.durable.keys, func(key string) bool { return isDue(key, now) }) {
 		w.sweep() // A Step of the last tick may have set it, with a time in the past.
@@ -430,22 +430,22 @@ func (d *driver) rest() {
 	if w.failure != nil {
 		return
 	}
-	if problem := cmp.Or(w.check.oracle.overdue(now), w.check.oracle.outlived()); problem != "" {
+	if problem := cmp.Or(w.check.oracle.checkOverdue(now), w.check.oracle.checkOrphanedCopies()); problem != "" {
 		w.fail("at rest: %s", problem)
 	}
-	d.compareIndex(now)
-	d.findGone(now)
+	d.compareTimerIndex(now)
+	d.findDeletedText(now)
 }
 
-// lastRest is like rest, but first corrects the clock and waits until nothing is scheduled any
+// finalSettleAndCheck is like rest, but first corrects the clock and waits until nothing is scheduled any
 // more.
-func (d *driver) lastRest() {
+func (d *driver) finalSettleAndCheck() {
 	w := d.w
 	w.settle()
 	w.now = w.real
-	w.accept()
-	w.pass(20 * time.Minute) // The driver schedules nothing later than that.
-	d.rest()
+	w.acceptClock()
+	w.advance(20 * time.Minute) // The driver schedules nothing later than that.
+	d.settleAndCheck()
 }
 
 // dueAt and dueRefAt are positions in the key of a row of the timer index. The time follows
@@ -469,9 +469,9 @@ func isDue(key string, now time.Time) bool {
 	return int64(at) <= now.UnixMilli()
 }
 
-// compareIndex checks that the index contains every timer and nothing else, and that no timer
+// compareTimerIndex checks that the index contains every timer and nothing else, and that no timer
 // is overdue.
-func (d *driver) compareIndex(now time.Time) {
+func (d *driver) compareTimerIndex(now time.Time) {
 	timers, found := map[string]bool{}, map[string]bool{}
 	for _, key := range d.w.check.durable.keys {
 		switch {
@@ -501,9 +501,9 @@ func (d *driver) compareIndex(now time.Time) {
 	}
 }
 
-// findGone searches every row for texts that nobody may read any more. All timers up to now have run.
-func (d *driver) findGone(now time.Time) {
-	readable := d.w.check.oracle.words()
+// findDeletedText searches every row for texts that nobody may read any more. All timers up to now have run.
+func (d *driver) findDeletedText(now time.Time) {
+	readable := d.w.check.oracle.readableMarkers()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
 		table, _ := d.w.reg.TableOf([]byte(key))
@@ -513,12 +513,12 @@ func (d *driver) findGone(now time.Time) {
 		if table == "AdminLogRow" {
 			row := &pb.AdminLogRow{}
 			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
-			if problem := d.w.check.oracle.talk(entity.RefOfKey([]byte(key))).wrongLog(now, row.Act); problem != "" {
+			if problem := d.w.check.oracle.conversation(entity.RefOfKey([]byte(key))).checkAdminLog(now, row.Act); problem != "" {
 				d.w.fail("at rest: %s", problem)
 			}
 			continue
 		}
-		for _, text := range word.FindAll(durable.rows[key], -1) {
+		for _, text := range markerPattern.FindAll(durable.rows[key], -1) {
 			if !readable[string(text)] {
 				d.w.fail("at rest: row %x contains %q, which nobody may read any more", key, text)
 				return

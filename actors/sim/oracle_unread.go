@@ -16,9 +16,9 @@ import (
 // compared with the result.
 
 // unread counts the unread messages of a current member, and those that mention them.
-func (t *talk) unread(user string) (unread, mentions uint32) {
-	for seq, s := range t.said {
-		if seq <= t.read[user] || s.content == nil || !t.within(user, seq) || t.deleted[user][seq] || t.kind(seq) > pb.Readers_MEMBERS {
+func (t *conversationModel) unread(user string) (unread, mentions uint32) {
+	for seq, s := range t.messages {
+		if seq <= t.read[user] || s.content == nil || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++
@@ -29,18 +29,18 @@ func (t *talk) unread(user string) (unread, mentions uint32) {
 	return unread, mentions
 }
 
-func (s *saying) mentions(user string) bool {
+func (s *messageModel) mentions(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.heeding, user) {
+		if part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
 			return true
 		}
 	}
-	return s.content != nil && s.answers == user && user != s.by && slices.Contains(s.heeding, user)
+	return s.content != nil && s.replyToAuthor == user && user != s.by && slices.Contains(s.mentionable, user)
 }
 
-// heeded returns a function that learns who had not blocked the author of a new or edited message, of
+// observeMentions returns a function that learns who had not blocked the author of a new or edited message, of
 // the people whom it names. Their answers may be some milliseconds old, so these count.
-func (o *oracle) heeded(e *entity.Event, turn entity.Env) func() {
+func (o *oracle) observeMentions(e *entity.Event, env entity.Env) func() {
 	var seq uint64
 	switch body := e.Body.(type) {
 	case *pb.MessageSent:
@@ -53,8 +53,8 @@ func (o *oracle) heeded(e *entity.Event, turn entity.Env) func() {
 	if seq == 0 {
 		return func() {}
 	}
-	heeding := slices.Clone(people)
-	for _, q := range turn.Answers {
+	heeding := slices.Clone(userIDs)
+	for _, q := range env.Answers {
 		if req, ok := q.Req.(*pb.PersonStatusRequest); ok {
 			if said, _ := q.Outcome().Reply.(*pb.PersonStatusResponse); said == nil || said.Blocks {
 				heeding = slices.DeleteFunc(heeding, func(user string) bool { return user == req.UserId })
@@ -62,20 +62,20 @@ func (o *oracle) heeded(e *entity.Event, turn entity.Env) func() {
 		}
 	}
 	return func() {
-		t := o.talk(e.Ref)
-		s := t.said[seq]
-		s.heeding, s.answers = heeding, ""
-		if to := t.said[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.forum.tribe && !entity.IsAssistant(s.by) {
-			s.answers = to.by
+		t := o.conversation(e.Ref)
+		s := t.messages[seq]
+		s.mentionable, s.replyToAuthor = heeding, ""
+		if to := t.messages[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.posts.tribe && !entity.IsAssistant(s.by) {
+			s.replyToAuthor = to.by
 		}
 	}
 }
 
-// hasRead advances a user's read position. It never moves it back.
-func (t *talk) hasRead(user string, seq uint64) { t.read[user] = max(t.read[user], seq) }
+// markRead advances a user's read position. It never moves it back.
+func (t *conversationModel) markRead(user string, seq uint64) { t.read[user] = max(t.read[user], seq) }
 
-// own applies an event of a user's own log.
-func (o *oracle) own(ref entity.Ref, body proto.Message) {
+// recordUserEvent applies an event of a user's own log.
+func (o *oracle) recordUserEvent(ref entity.Ref, body proto.Message) {
 	dialogs := o.dialogs[ref]
 	if dialogs == nil {
 		dialogs = map[uint64]int{}
@@ -102,20 +102,20 @@ func (o *oracle) own(ref entity.Ref, body proto.Message) {
 }
 
 // expire deletes messages.
-func (t *talk) expire(from, through uint64) {
-	for seq := range t.said {
+func (t *conversationModel) expire(from, through uint64) {
+	for seq := range t.messages {
 		if seq >= from && seq <= through {
-			delete(t.said, seq)
-			t.gone[seq] = true
+			delete(t.messages, seq)
+			t.expired[seq] = true
 		}
 	}
 }
 
-// went reports whether everything after one seq and up to another has expired, as far as a user
+// allExpired reports whether everything after one seq and up to another has expired, as far as a user
 // may read it. When they clear a direct conversation, what only the other person can read stays.
-func (t *talk) went(user string, after, through uint64) bool {
+func (t *conversationModel) allExpired(user string, after, through uint64) bool {
 	for seq := after + 1; seq <= through; seq++ {
-		if !t.gone[seq] && t.may(user, seq) {
+		if !t.expired[seq] && t.mayRead(user, seq) {
 			return false
 		}
 	}
@@ -123,50 +123,50 @@ func (t *talk) went(user string, after, through uint64) bool {
 }
 
 // newest returns the last message that a user may read, or 0 if there is none.
-func (t *talk) newest(user string) (last uint64) {
-	if t.hasPosts() && !t.present(user) {
+func (t *conversationModel) newest(user string) (last uint64) {
+	if t.hasPosts() && !t.isMember(user) {
 		return 0 // A former follower has to ask for each post, like any stranger (291).
 	}
-	for seq := range t.said {
-		if t.may(user, seq) && !t.veils(seq) {
+	for seq := range t.messages {
+		if t.mayRead(user, seq) && !t.needsStub(seq) {
 			last = max(last, seq)
 		}
 	}
 	return last
 }
 
-// wrongState describes the error in a conversation's state that was returned to a user, or
+// checkDialogState describes the error in a conversation's state that was returned to a user, or
 // returns "".
-func (o *oracle) wrongState(t *talk, user string, s *pb.DialogState) string {
+func (o *oracle) checkDialogState(t *conversationModel, user string, s *pb.DialogState) string {
 	var unread, mentions uint32
-	if t.present(user) {
+	if t.isMember(user) {
 		unread, mentions = t.unread(user)
 	}
 	switch {
 	case len(t.members[user]) == 0:
 		return "it has the state of a conversation that the user has never joined"
-	case (t.channel || t.forum.tribe) && s.Mentions > s.Unread:
+	case (t.channel || t.posts.tribe) && s.Mentions > s.Unread:
 		return fmt.Sprintf("it has more mentions (%d) than unread messages (%d)", s.Mentions, s.Unread)
-	case s.Unread != unread || !t.channel && !t.forum.tribe && s.Mentions != mentions:
+	case s.Unread != unread || !t.channel && !t.posts.tribe && s.Mentions != mentions:
 		return fmt.Sprintf("it has %d unread messages and %d mentions, want %d and %d", s.Unread, s.Mentions, unread, mentions)
 	case s.Last.GetSeq() != t.newest(user):
 		return fmt.Sprintf("the last message is %d, want %d", s.Last.GetSeq(), t.newest(user))
-	case t.wrongPeer(user, s) != "":
-		return t.wrongPeer(user, s)
+	case t.checkPeer(user, s) != "":
+		return t.checkPeer(user, s)
 	case s.Last != nil:
-		return o.wrong(t, user, s.Last)
+		return o.checkReturnedEvent(t, user, s.Last)
 	}
 	return ""
 }
 
-// wrongList describes the error in a list of dialogs, or returns "".
-func (o *oracle) wrongList(c *entity.Call, list *pb.ListDialogsResponse) string {
+// checkDialogList describes the error in a list of dialogs, or returns "".
+func (o *oracle) checkDialogList(c *entity.Call, list *pb.ListDialogsResponse) string {
 	req := c.Req.(*pb.ListDialogsRequest)
 	unread := uint64(0)
 	for i, item := range list.Dialogs {
 		if item.State != nil {
-			t := o.talk(entity.Conversation(c.Caller.Tenant, item.ConversationId))
-			if problem := o.wrongState(t, c.Caller.User, item.State); problem != "" {
+			t := o.conversation(entity.Conversation(c.Caller.Tenant, item.ConversationId))
+			if problem := o.checkDialogState(t, c.Caller.User, item.State); problem != "" {
 				return fmt.Sprintf("%d: %s", item.ConversationId, problem)
 			}
 			unread += uint64(item.State.Unread)
@@ -181,7 +181,7 @@ func (o *oracle) wrongList(c *entity.Call, list *pb.ListDialogsResponse) string 
 			return "an older dialog comes before a newer one"
 		}
 	}
-	if problem := wrongSides(req, list.Dialogs); problem != "" {
+	if problem := checkSides(req, list.Dialogs); problem != "" {
 		return problem
 	}
 	whole := req.Cursor == "" && list.Cursor == ""
@@ -191,42 +191,42 @@ func (o *oracle) wrongList(c *entity.Call, list *pb.ListDialogsResponse) string 
 	return ""
 }
 
-// wrongReaders describes the error in the list of users who have read a message, or returns
+// checkReaders describes the error in the list of users who have read a message, or returns
 // "".
-func (o *oracle) wrongReaders(c *entity.Call, resp *pb.ReadersResponse) string {
-	t, seq := o.talk(c.To), c.Req.(*pb.ReadersRequest).Seq
-	if t.said[seq].by != c.Caller.User {
+func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
+	t, seq := o.conversation(c.To), c.Req.(*pb.ReadersRequest).Seq
+	if t.messages[seq].by != c.Caller.User {
 		return "it names the readers of another user's message"
 	}
 	listed := map[string]bool{c.Caller.User: true}
 	for _, user := range resp.Read {
 		// Who has closed their side of a direct conversation is still listed.
-		if listed[user] || !t.present(user) && t.pair.people == nil || t.read[user] < seq || t.pair.waits == user || t.privacy.discreet[user] {
+		if listed[user] || !t.isMember(user) && t.direct.people == nil || t.read[user] < seq || t.direct.waits == user || t.privacy.discreet[user] {
 			return user + " is listed, but has not read the message, or is discreet"
 		}
 		listed[user] = true
 	}
-	for _, user := range people {
-		if t.pair.people == nil && o.blocked[entity.User(c.Caller.Tenant, user)][c.Caller.User] {
+	for _, user := range userIDs {
+		if t.direct.people == nil && o.blocked[entity.User(c.Caller.Tenant, user)][c.Caller.User] {
 			continue // A group does not name a reader who has blocked the author.
 		}
-		if t.present(user) && !listed[user] && t.pair.waits != user && t.read[user] >= seq && t.came[user] < seq && !o.resharing[sharer{c.Caller.Tenant, user}] && !t.privacy.discreet[user] {
+		if t.isMember(user) && !listed[user] && t.direct.waits != user && t.read[user] >= seq && t.joinedAt[user] < seq && !o.resharing[tenantUser{c.Caller.Tenant, user}] && !t.privacy.discreet[user] {
 			return user + " has read the message, but is not listed"
 		}
 	}
 	return ""
 }
 
-// A sharer is a user who has changed whether they share their read position.
-type sharer struct {
+// A tenantUser is a user who has changed whether they share their read position.
+type tenantUser struct {
 	tenant entity.Tenant
 	user   string
 }
 
-// markers learns the read positions of a channel's members from the rows of a Step. Events of
+// observeReadMarkers learns the read positions of a channel's members from the rows of a Step. Events of
 // a channel do not name their author, so they do not show that the author has read the earlier
 // messages.
-func (o *oracle) markers(ref entity.Ref, writes []entity.Write) func() {
+func (o *oracle) observeReadMarkers(ref entity.Ref, writes []entity.Write) func() {
 	read, numbers := map[uint32]uint64{}, map[string]uint32{}
 	for _, w := range writes {
 		marker, member := &pb.ReadMarker{}, &pb.Member{}
@@ -243,11 +243,11 @@ func (o *oracle) markers(ref entity.Ref, writes []entity.Write) func() {
 		if len(read)+len(numbers) == 0 {
 			return
 		}
-		t := o.talk(ref)
+		t := o.conversation(ref)
 		maps.Copy(t.numbers, numbers)
 		for user, number := range t.numbers {
 			if t.channel {
-				t.hasRead(user, read[number])
+				t.markRead(user, read[number])
 			}
 		}
 	}

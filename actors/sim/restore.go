@@ -17,7 +17,7 @@ type backup struct {
 	disk      *vfs.MemFS
 	rows      *Model
 	logs      map[entity.Ref]uint64
-	followers []follower
+	consumers []fakeConsumer
 }
 
 // An erasure is a line of the list beside the backups. A restore does not change that list.
@@ -30,10 +30,10 @@ type erasure struct {
 func (w *world) backUp() *backup {
 	w.trace("backup")
 	b := &backup{disk: w.disk.CrashClone(vfs.CrashCloneCfg{}), rows: w.check.durable.Clone(), logs: w.check.oracle.heads()}
-	for _, f := range w.followers {
+	for _, f := range w.consumers {
 		then := *f
 		then.wanted, then.handled = maps.Clone(f.wanted), maps.Clone(f.handled)
-		b.followers = append(b.followers, then)
+		b.consumers = append(b.consumers, then)
 	}
 	return b
 }
@@ -43,14 +43,14 @@ func (w *world) backUp() *backup {
 func (d *driver) restore(b *backup) error {
 	w, c := d.w, d.w.check
 	w.trace("restore")
-	w.disk, c.durable, c.oracle.logs, c.told = b.disk, b.rows, b.logs, nil
-	for i, f := range w.followers {
-		*f = b.followers[i]
+	w.disk, c.durable, c.oracle.logs, c.released = b.disk, b.rows, b.logs, nil
+	for i, f := range w.consumers {
+		*f = b.consumers[i]
 	}
 	if err := errors.Join(w.db.Close(), w.start()); err != nil {
 		return fmt.Errorf("start on a backup: %w", err)
 	}
-	if err := c.crashed(); err != nil {
+	if err := c.checkAfterCrash(); err != nil {
 		return err
 	}
 	for _, e := range slices.Clone(w.erasures) {

@@ -89,7 +89,7 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 				}
 				return answer
 			})
-			if err := outlived(reg, s.rows); err != nil {
+			if err := checkOrphanedRows(reg, s.rows); err != nil {
 				t.Error(err)
 			}
 		})
@@ -99,13 +99,13 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 // A Server runs scripts on a Model. It runs one call after the other, and everything is
 // durable at once.
 type Server struct {
-	reg      *entity.Registry
-	rows     *Model
-	stamp    uint64
-	memories map[entity.Ref]*entity.Memory
-	tells    []*entity.Tell // not delivered yet
-	answers  entity.Answers // replies to the queries of the current step
-	outside  map[*entity.Method]proto.Message
+	reg             *entity.Registry
+	rows            *Model
+	revision        uint64
+	memories        map[entity.Ref]*entity.Memory
+	tells           []*entity.Tell // not delivered yet
+	answers         entity.Answers // replies to the queries of the current step
+	externalReplies map[*entity.Method]proto.Message
 
 	now    time.Time
 	policy *policy.Policy
@@ -120,25 +120,25 @@ type Server struct {
 	Restored int64
 	// Mutant activates a deliberate bug in its Steps.
 	Mutant mutant.Switch
-	// Heard, if it is set, receives every event and every signal.
-	Heard func(*entity.Event)
+	// OnEvent, if it is set, receives every event and every signal.
+	OnEvent func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
 	Online func(entity.Ref) bool
-	// Guests has those who are in rooms.
-	Guests Guests
-	// Queried, if it is set, is what queries read instead of Rows. Meanwhile a tell that is refused as
+	// Occupants has those who are in rooms.
+	Occupants RoomOccupants
+	// QueryRows, if it is set, is what queries read instead of Rows. Meanwhile a tell that is refused as
 	// overloaded waits, with all later ones, and is repeated after the next call.
-	Queried entity.Reader
+	QueryRows entity.Reader
 }
 
-// start is the time at which scripts begin. Times in answers are relative to it.
-var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+// scriptEpoch is the time at which scripts begin. Times in answers are relative to it.
+var scriptEpoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// perCall is the duration of a call.
-const perCall = time.Second
+// callDuration is the duration of a call.
+const callDuration = time.Second
 
-// Policy sets the policy of all tenants from now on.
-func (s *Server) Policy(p policy.Policy) { s.policy = &p }
+// SetPolicy sets the policy of all tenants from now on.
+func (s *Server) SetPolicy(p policy.Policy) { s.policy = &p }
 
 // NewServer returns a Server without rows. Its tenant is 1 and has the profile dev.
 func NewServer(reg *entity.Registry) *Server {
@@ -148,8 +148,8 @@ func NewServer(reg *entity.Registry) *Server {
 	}
 	return &Server{
 		reg: reg, rows: NewModel(), memories: map[entity.Ref]*entity.Memory{},
-		outside: map[*entity.Method]proto.Message{}, now: start, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
-		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: start},
+		externalReplies: map[*entity.Method]proto.Message{}, now: scriptEpoch, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
+		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: scriptEpoch},
 	}
 }
 
@@ -161,7 +161,7 @@ func (s *Server) Rows() *Model { return s.rows }
 
 // WithView calls look with a View of somebody's own entity.
 func (s *Server) WithView(who entity.Caller, look func(v *entity.View)) entity.Outcome {
-	return s.reg.WithView(s.rows, who, s.turn(), look)
+	return s.reg.WithView(s.rows, who, s.env(), look)
 }
 
 // do runs one directive of a script.
@@ -187,13 +187,13 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		s.tenant = entity.Tenant(n)
 		return "", err
 	case d.Cmd == "sweep":
-		out, failed := s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.turn()) })
+		out, failed := s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.env()) })
 		s.tells = append(s.tells, out.Tells...)
-		err = errors.Join(failed, s.deliver(), s.fire())
+		err = errors.Join(failed, s.deliver(), s.fireTimers())
 	case d.Cmd == "inside":
-		s.Guests = Guests{}
+		s.Occupants = RoomOccupants{}
 		for _, arg := range d.CmdArgs {
-			s.Guests[entity.Ref{}] = append(s.Guests[entity.Ref{}], arg.Key)
+			s.Occupants[entity.Ref{}] = append(s.Occupants[entity.Ref{}], arg.Key)
 		}
 	case d.Cmd == "replay":
 		err = s.replay(d)
@@ -202,8 +202,8 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		if m == nil {
 			return "", fmt.Errorf("there is no method %s", d.CmdArgs[0].Key)
 		}
-		s.outside[m] = m.NewReply()
-		err = s.parse(d, s.outside[m])
+		s.externalReplies[m] = m.NewReply()
+		err = s.parse(d, s.externalReplies[m])
 	default:
 		err = s.call(d)
 	}
@@ -213,11 +213,11 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 // Advance advances the time and fires timers.
 func (s *Server) Advance(by time.Duration) error {
 	s.now = s.now.Add(by)
-	return s.fire()
+	return s.fireTimers()
 }
 
-// Recall runs every timer once, as a host does after its time was set back.
-func (s *Server) Recall() (err error) {
+// RerunTimers runs every timer once, as a host does after its time was set back.
+func (s *Server) RerunTimers() (err error) {
 	var all []entity.DueTimer
 	for shard := range uint16(entity.Shards) {
 		err = errors.Join(err, entity.TimersAfter(s.Rows(), shard, nil, func(d entity.DueTimer) bool {
@@ -226,19 +226,21 @@ func (s *Server) Recall() (err error) {
 		}))
 	}
 	for _, d := range all {
-		out, failed := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.turn()) })
+		out, failed := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
 		s.tells = append(s.tells, out.Tells...)
 		err = errors.Join(err, failed, s.deliver())
 	}
 	return err
 }
 
-// Outside makes a server outside give this reply to a method from now on.
-func (s *Server) Outside(method string, reply proto.Message) { s.outside[s.reg.ByName(method)] = reply }
+// SetExternalReply makes a server outside give this reply to a method from now on.
+func (s *Server) SetExternalReply(method string, reply proto.Message) {
+	s.externalReplies[s.reg.ByName(method)] = reply
+}
 
-// fire runs the timers that are due, in the order of their times. It does not print the
+// fireTimers runs the timers that are due, in the order of their times. It does not print the
 // kernel's own sweeps.
-func (s *Server) fire() error {
+func (s *Server) fireTimers() error {
 	for last := (entity.DueTimer{}); ; {
 		d, ok, err := s.due()
 		switch {
@@ -248,7 +250,7 @@ func (s *Server) fire() error {
 			return fmt.Errorf("a timer of %s is still stored after it has fired", d.Method())
 		}
 		last = d
-		out, err := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.turn()) })
+		out, err := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
 		if err != nil {
 			return err
 		}
@@ -257,7 +259,7 @@ func (s *Server) fire() error {
 		}
 		s.print.line("timer %s %s", s.print.ref(d.Ref), d.Method())
 		s.tells = append(s.tells, out.Tells...)
-		s.print.told(out)
+		s.print.tellOutcome(out)
 		if err := s.deliver(); err != nil {
 			return err
 		}
@@ -322,7 +324,7 @@ func (s *Server) caller(name string) entity.Caller {
 	if !ok {
 		device = "phone"
 	}
-	s.know(user)
+	s.registerUser(user)
 	switch {
 	case name == "app/key":
 		return entity.KeyCaller(s.tenant, "shop", "")
@@ -345,8 +347,8 @@ func (s *Server) call(d *datadriven.TestData) error {
 		return err
 	}
 	caller := s.caller(d.Cmd)
-	s.meet(req.ProtoReflect())
-	c, refused := s.address(m, caller, req)
+	s.registerUsers(req.ProtoReflect())
+	c, refused := s.newCall(m, caller, req)
 	if refused != nil {
 		s.print.outcome(entity.Outcome{Err: refused})
 		return nil
@@ -355,7 +357,7 @@ func (s *Server) call(d *datadriven.TestData) error {
 	if err != nil {
 		return err
 	}
-	s.learn(d, out.Reply)
+	s.bindName(d, out.Reply)
 	s.tells = append(s.tells, out.Tells...)
 	if !d.HasArg("hold") {
 		out.Tells = nil // Printed as they are delivered.
@@ -367,12 +369,12 @@ func (s *Server) call(d *datadriven.TestData) error {
 	if err := s.deliver(); err != nil {
 		return err
 	}
-	return s.fire()
+	return s.fireTimers()
 }
 
-// address creates a call as the gateway does. Methods that only entities and the gateway may
+// newCall creates a call as the gateway does. Methods that only entities and the gateway may
 // call are called on the caller's own entity.
-func (s *Server) address(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
+func (s *Server) newCall(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
 	if m.Internal && m.On == pb.Kind_NAME || caller.Device == "server" || caller == (entity.Caller{Tenant: s.tenant}) {
 		return s.reg.NewInternalCall(caller, req)
 	}
@@ -383,14 +385,14 @@ func (s *Server) address(m *entity.Method, caller entity.Caller, req proto.Messa
 }
 
 var (
-	variable = regexp.MustCompile(`\$[a-z0-9_]+`)
-	times    = regexp.MustCompile(`<(\d+)\*([^<>]*)>`)
+	variablePattern = regexp.MustCompile(`\$[a-z0-9_]+`)
+	repeatPattern   = regexp.MustCompile(`<(\d+)\*([^<>]*)>`)
 )
 
 // parse reads a request from a directive.
 func (s *Server) parse(d *datadriven.TestData, req proto.Message) error {
 	var unknown error
-	text := variable.ReplaceAllStringFunc(repeated(d.Input), func(name string) string {
+	text := variablePattern.ReplaceAllStringFunc(expandRepeats(d.Input), func(name string) string {
 		value, ok := s.names[name]
 		if !ok {
 			unknown = fmt.Errorf("there is no name %s", name)
@@ -405,7 +407,7 @@ func (s *Server) parse(d *datadriven.TestData, req proto.Message) error {
 	}
 	r := req.ProtoReflect()
 	if id, ok := d.Arg("req"); ok {
-		r.Set(r.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(repeated(id.Vals[0])))
+		r.Set(r.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(expandRepeats(id.Vals[0])))
 	}
 	if field, ok := d.Arg("unknown"); ok {
 		fd := r.Descriptor().Fields().ByName(protoreflect.Name(field.Vals[0]))
@@ -414,10 +416,10 @@ func (s *Server) parse(d *datadriven.TestData, req proto.Message) error {
 	return nil
 }
 
-// repeated expands <N*text>.
-func repeated(s string) string {
-	return times.ReplaceAllStringFunc(s, func(macro string) string {
-		parts := times.FindStringSubmatch(macro)
+// expandRepeats expands <N*text>.
+func expandRepeats(s string) string {
+	return repeatPattern.ReplaceAllStringFunc(s, func(macro string) string {
+		parts := repeatPattern.FindStringSubmatch(macro)
 		n, err := strconv.Atoi(parts[1])
 		if err != nil {
 			return macro // There are too many digits, so the text stays as it is.
@@ -426,24 +428,24 @@ func repeated(s string) string {
 	})
 }
 
-// meet remembers the users that a request names.
-func (s *Server) meet(m protoreflect.Message) {
+// registerUsers remembers the users that a request names.
+func (s *Server) registerUsers(m protoreflect.Message) {
 	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case fd.Name() == "user_id":
-			s.know(v.String())
+			s.registerUser(v.String())
 		case fd.Name() == "user_ids":
 			for i := range v.List().Len() {
-				s.know(v.List().Get(i).String())
+				s.registerUser(v.List().Get(i).String())
 			}
 		}
 		return true
 	})
 }
 
-// know remembers a user, so that their number can be printed as their name, and the number of
+// registerUser remembers a user, so that their number can be printed as their name, and the number of
 // a direct conversation as "alice+bob".
-func (s *Server) know(user string) {
+func (s *Server) registerUser(user string) {
 	n := entity.UserNumber(s.tenant, user)
 	if s.print.users[n] != "" {
 		return
@@ -455,8 +457,8 @@ func (s *Server) know(user string) {
 	s.print.users[n] = user
 }
 
-// learn gives the conversation, the token or the file in a reply the name that the script has chosen.
-func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
+// bindName gives the conversation, the token or the file in a reply the name that the script has chosen.
+func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	name, ok := d.Arg("as")
 	if r, has := reply.(interface{ GetConversationId() uint64 }); ok && has {
 		s.names["$"+name.Vals[0]] = strconv.FormatUint(r.GetConversationId(), 10)
@@ -475,8 +477,8 @@ func (s *Server) learn(d *datadriven.TestData, reply proto.Message) {
 	}
 }
 
-func (s *Server) turn() entity.Env {
-	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Rooms: s.Guests}
+func (s *Server) env() entity.Env {
+	return entity.Env{Now: s.now, SystemTime: s.now.Add(s.Ahead), RestoredAt: s.Restored, Policy: s.policy, Incarnation: 1, Answers: s.answers, Online: s.Online, Rooms: s.Occupants}
 }
 
 // Call runs a call, makes it durable and delivers its tells.
@@ -491,11 +493,11 @@ func (s *Server) Call(c *entity.Call) (entity.Outcome, error) {
 
 // run runs a call and makes it durable.
 func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
-	s.now = s.now.Add(perCall)
+	s.now = s.now.Add(callDuration)
 	if c.Method.ReadOnly() {
-		return s.reg.Query(s.queried(), c, s.turn()), nil
+		return s.reg.Query(s.queryRows(), c, s.env()), nil
 	}
-	return s.step(c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.turn()) })
+	return s.step(c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.env()) })
 }
 
 // step runs a step. It repeats the step each time that the queries of the step have been
@@ -503,7 +505,7 @@ func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
 func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
 	s.answers = entity.Answers{}
 	for {
-		out, err := s.once(ref, step)
+		out, err := s.stepOnce(ref, step)
 		if err != nil || out.Asks == nil {
 			return out, err
 		}
@@ -520,7 +522,7 @@ func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 	var inside []*entity.PendingAsk
 	for _, q := range questions {
-		if reply := s.outside[q.Method]; reply != nil {
+		if reply := s.externalReplies[q.Method]; reply != nil {
 			q.Answer(reply, nil)
 		} else if q.To.IsExternal() {
 			q.Answer(nil, entity.Errorf(entity.Overloaded, "the server outside does not answer"))
@@ -528,14 +530,14 @@ func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 			inside = append(inside, q)
 		}
 	}
-	return s.reg.Answer(s.queried(), inside, s.turn())
+	return s.reg.Answer(s.queryRows(), inside, s.env())
 }
 
-func (s *Server) queried() entity.Reader { return cmp.Or[entity.Reader](s.Queried, s.rows) }
+func (s *Server) queryRows() entity.Reader { return cmp.Or[entity.Reader](s.QueryRows, s.rows) }
 
-// once runs the same step with and without cached rows, and stores the rows written by the
+// stepOnce runs the same step with and without cached rows, and stores the rows written by the
 // first one.
-func (s *Server) once(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
+func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
 	warm := s.memories[ref]
 	if warm == nil {
 		warm = s.memory(ref)
@@ -555,8 +557,8 @@ func (s *Server) once(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 	s.commit(out.Writes)
 	warm.MarkDurable(out.Version)
 	for _, e := range slices.Concat(out.Events, out.Signals) {
-		if s.Heard != nil {
-			s.Heard(e)
+		if s.OnEvent != nil {
+			s.OnEvent(e)
 		}
 	}
 	return out, nil
@@ -584,11 +586,11 @@ func sameRows(a, b []entity.Write) bool {
 
 // commit sets the next stamp in rows and stores them.
 func (s *Server) commit(writes []entity.Write) {
-	s.stamp++
+	s.revision++
 	for i := range writes {
-		writes[i].SetRevision(s.stamp)
+		writes[i].SetRevision(s.revision)
 	}
-	s.rows.Commit(append(slices.Clone(writes), entity.RevisionRow(s.stamp, entity.CommitMeta{At: s.now})))
+	s.rows.Commit(append(slices.Clone(writes), entity.RevisionRow(s.revision, entity.CommitMeta{At: s.now})))
 }
 
 // deliver delivers tells until there are none left, and prints their outcomes.
@@ -597,18 +599,18 @@ func (s *Server) deliver() error {
 		t := s.tells[0]
 		s.tells = s.tells[1:]
 		s.print.tell(t)
-		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Receive(s.reg, t, s.turn()) })
+		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Receive(s.reg, t, s.env()) })
 		if err != nil {
 			return err
 		}
-		if s.Queried != nil && out.Err != nil && out.Err.Code == entity.Overloaded {
+		if s.QueryRows != nil && out.Err != nil && out.Err.Code == entity.Overloaded {
 			s.tells = slices.Insert(s.tells, 0, t)
 			return nil
 		}
 		s.tells = append(s.tells, out.Tells...)
-		s.print.told(out)
+		s.print.tellOutcome(out)
 		s.commit(t.Done())
-		if _, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.DeleteInboxRow(s.reg, t, s.turn()) }); err != nil {
+		if _, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.DeleteInboxRow(s.reg, t, s.env()) }); err != nil {
 			return err
 		}
 	}

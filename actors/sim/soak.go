@@ -23,35 +23,35 @@ import (
 // users send and read messages, join and leave conversations, and connect. It shows which rows
 // a store keeps and which it deletes.
 type Soak struct {
-	Seed   uint64
-	Policy policy.Policy
-	PerDay int    // calls in a day
-	Keep   uint32 // how long every conversation keeps its messages, in seconds; 0: for ever
+	Seed       uint64
+	Policy     policy.Policy
+	PerDay     int    // calls in a day
+	MessageTTL uint32 // how long every conversation keeps its messages, in seconds; 0: for ever
 
-	// Census lists days in ascending order. After each of them the node is restarted and its
+	// StatsDays lists days in ascending order. After each of them the node is restarted and its
 	// stored rows are counted. The simulation ends with the last one.
-	Census []int
+	StatsDays []int
 }
 
-// A Census describes the content of a store.
-type Census struct {
+// A StoreStats describes the content of a store.
+type StoreStats struct {
 	Day    int
-	Tables map[string]Counted // by name; the events of logs by class
-	All    Counted
+	Tables map[string]RowStats // by name; the events of logs by class
+	All    RowStats
 	Disk   int64 // bytes of the store's files
 }
 
-// Counted is a number of rows and the total size of their keys and values.
-type Counted struct{ Rows, Bytes int }
+// RowStats is a number of rows and the total size of their keys and values.
+type RowStats struct{ Rows, Bytes int }
 
 // Run runs the simulation. It returns the counts, and how often each method succeeded.
-func (s Soak) Run(features ...entity.Feature) ([]Census, map[string]Tally, error) {
+func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCounts, error) {
 	reg, err := entity.New(features...)
 	if err != nil {
 		return nil, nil, err
 	}
-	t := &town{
-		soak: s, reg: reg, tally: map[string]Tally{},
+	t := &soakRun{
+		soak: s, reg: reg, tally: map[string]CallCounts{},
 		world: &world{
 			rng: rand.New(rand.NewPCG(s.Seed, 0)), reg: reg, trace: func(string, ...any) {},
 			disk: vfs.NewMem(), clocks: newClocks(),
@@ -61,42 +61,42 @@ func (s Soak) Run(features ...entity.Feature) ([]Census, map[string]Tally, error
 	if err := t.world.start(); err != nil {
 		return nil, nil, err
 	}
-	t.settleIn()
-	var all []Census
-	for day := 1; day <= s.Census[len(s.Census)-1] && t.world.failure == nil; day++ {
-		t.day()
-		if slices.Contains(s.Census, day) {
-			all = append(all, t.census(day))
+	t.createConversations()
+	var all []StoreStats
+	for day := 1; day <= s.StatsDays[len(s.StatsDays)-1] && t.world.failure == nil; day++ {
+		t.runDay()
+		if slices.Contains(s.StatsDays, day) {
+			all = append(all, t.collectStats(day))
 		}
 	}
 	return all, t.tally, errors.Join(t.world.failure, t.world.db.Close())
 }
 
-// townsfolk are the users of the town.
-var townsfolk = []string{"ada", "ben", "cleo", "dora", "emil", "fay", "gus", "hal"}
+// soakUsers are the users of the town.
+var soakUsers = []string{"ada", "ben", "cleo", "dora", "emil", "fay", "gus", "hal"}
 
-// A town is a Soak in progress.
-type town struct {
-	soak   Soak
-	world  *world
-	reg    *entity.Registry
-	tally  map[string]Tally
-	places []*place
-	calls  int
-	ends   map[string]time.Time // of the rows that were there a day ago: see age
+// A soakRun is a Soak in progress.
+type soakRun struct {
+	soak          Soak
+	world         *world
+	reg           *entity.Registry
+	tally         map[string]CallCounts
+	conversations []*soakConversation
+	calls         int
+	expiries      map[string]time.Time // of the rows that were there a day ago: see age
 }
 
-// A place is a conversation with its recent messages.
-type place struct {
+// A soakConversation is a conversation with its recent messages.
+type soakConversation struct {
 	id      uint64
-	in      []string // current members; the first one never leaves
+	members []string // current members; the first one never leaves
 	fixed   bool     // the members never change
 	channel bool
-	said    []remark // the latest messages that still exist
+	recent  []recentMessage // the latest messages that still exist
 }
 
-// A remark is a recent message.
-type remark struct {
+// A recentMessage is a recent message.
+type recentMessage struct {
 	seq uint64
 	by  string
 	at  time.Time
@@ -105,58 +105,58 @@ type remark struct {
 // memorable is how many recent messages of a conversation are used, and fresh is their maximum
 // age.
 const (
-	memorable = 30
-	fresh     = 36 * time.Hour
+	maxRecentMessages = 30
+	maxRecentAge      = 36 * time.Hour
 )
 
-// settleIn creates the conversations.
-func (t *town) settleIn() {
-	for i, user := range townsfolk[:2] {
+// createConversations creates the conversations.
+func (t *soakRun) createConversations() {
+	for i, user := range soakUsers[:2] {
 		made := t.call(user, "Groups.Create", &pb.CreateGroupRequest{Name: "group", JoinRule: pb.JoinRule_OPEN})
-		t.found(&place{id: made.(*pb.CreateGroupResponse).ConversationId, in: []string{user}})
-		other := townsfolk[(i+1)%len(townsfolk)]
+		t.addConversation(&soakConversation{id: made.(*pb.CreateGroupResponse).ConversationId, members: []string{user}})
+		other := soakUsers[(i+1)%len(soakUsers)]
 		opened := t.call(user, "Directs.Open", &pb.OpenDirectRequest{UserId: other})
 		t.call(other, "Directs.Open", &pb.OpenDirectRequest{UserId: user}) // Otherwise they would have to accept a request.
-		t.found(&place{id: opened.(*pb.OpenDirectResponse).ConversationId, in: []string{user, other}, fixed: true})
+		t.addConversation(&soakConversation{id: opened.(*pb.OpenDirectResponse).ConversationId, members: []string{user, other}, fixed: true})
 	}
 	made := t.call("hal", "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true})
-	t.found(&place{id: made.(*pb.CreateChannelResponse).ConversationId, in: []string{"hal"}, channel: true})
-	for _, p := range t.places {
-		for _, user := range townsfolk {
-			if !p.fixed && !slices.Contains(p.in, user) {
+	t.addConversation(&soakConversation{id: made.(*pb.CreateChannelResponse).ConversationId, members: []string{"hal"}, channel: true})
+	for _, p := range t.conversations {
+		for _, user := range soakUsers {
+			if !p.fixed && !slices.Contains(p.members, user) {
 				t.join(p, user)
 			}
 		}
 	}
 }
 
-func (t *town) found(p *place) {
-	t.places = append(t.places, p)
-	if t.soak.Keep != 0 {
-		t.call(p.in[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: p.id, Seconds: t.soak.Keep})
+func (t *soakRun) addConversation(p *soakConversation) {
+	t.conversations = append(t.conversations, p)
+	if t.soak.MessageTTL != 0 {
+		t.call(p.members[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: p.id, Seconds: t.soak.MessageTTL})
 	}
 }
 
-// day simulates one day. Timers are checked after each call and at least every half hour.
-func (t *town) day() {
-	for _, user := range townsfolk { // Otherwise some would be away for so long that they are erased.
+// runDay simulates one day. Timers are checked after each call and at least every half hour.
+func (t *soakRun) runDay() {
+	for _, user := range soakUsers { // Otherwise some would be away for so long that they are erased.
 		t.call(user, "Devices.Connect", &pb.ConnectDeviceRequest{Os: "linux"})
 	}
 	const looks = 48
 	steps := looks + t.soak.PerDay
 	for i := range steps {
-		t.world.pass(24 * time.Hour / time.Duration(steps))
+		t.world.advance(24 * time.Hour / time.Duration(steps))
 		t.world.core.Tick()
 		t.world.settle()
 		if i*t.soak.PerDay/steps != (i+1)*t.soak.PerDay/steps {
-			t.live()
+			t.randomAction()
 		}
 	}
-	t.age()
+	t.checkRetention()
 }
 
 // call calls a method for a user and returns the reply, or nil if the call was refused.
-func (t *town) call(user, method string, req proto.Message) (reply proto.Message) {
+func (t *soakRun) call(user, method string, req proto.Message) (reply proto.Message) {
 	t.calls++
 	tenant, _ := t.world.core.Tenant("town")
 	caller := entity.UserCaller(tenant, user, []string{"phone", "laptop"}[t.world.rng.IntN(2)])
@@ -174,138 +174,138 @@ func (t *town) call(user, method string, req proto.Message) (reply proto.Message
 	t.world.core.Submit(call, func(res entity.Result) {
 		if tally := t.tally[method]; res.Err == nil {
 			reply = res.Reply
-			t.tally[method] = Tally{tally.OK + 1, tally.Refused}
+			t.tally[method] = CallCounts{tally.OK + 1, tally.Refused}
 		} else {
-			t.tally[method] = Tally{tally.OK, tally.Refused + 1}
+			t.tally[method] = CallCounts{tally.OK, tally.Refused + 1}
 		}
 	})
 	t.world.settle()
 	return reply
 }
 
-func (t *town) join(p *place, user string) {
+func (t *soakRun) join(p *soakConversation, user string) {
 	if t.call(user, "Groups.Join", &pb.JoinRequest{ConversationId: p.id}) != nil {
-		p.in = append(p.in, user)
+		p.members = append(p.members, user)
 	}
 }
 
-// comeOrGo makes a random user leave a conversation or join it again.
-func (t *town) comeOrGo(p *place) {
-	user := townsfolk[t.world.rng.IntN(len(townsfolk))]
-	i := slices.Index(p.in, user)
+// joinOrLeave makes a random user leave a conversation or join it again.
+func (t *soakRun) joinOrLeave(p *soakConversation) {
+	user := soakUsers[t.world.rng.IntN(len(soakUsers))]
+	i := slices.Index(p.members, user)
 	switch {
 	case p.fixed || i == 0:
 	case i < 0:
 		t.join(p, user)
 	case t.call(user, "Groups.Leave", &pb.LeaveRequest{ConversationId: p.id}) != nil:
-		p.in = slices.Delete(p.in, i, i+1)
+		p.members = slices.Delete(p.members, i, i+1)
 	}
 }
 
 // send sends a message and adds it to the recent ones.
-func (t *town) send(p *place, user string) {
+func (t *soakRun) send(p *soakConversation, user string) {
 	if p.channel {
-		user = p.in[0]
+		user = p.members[0]
 	}
-	reply, ok := t.call(user, "Messages.Send", &pb.SendRequest{ConversationId: p.id, Content: t.words()}).(*pb.SendResponse)
+	reply, ok := t.call(user, "Messages.Send", &pb.SendRequest{ConversationId: p.id, Content: t.randomContent()}).(*pb.SendResponse)
 	if ok {
-		p.said = append(p.said, remark{reply.Seq, user, t.world.now})
-		p.said = p.said[max(0, len(p.said)-memorable):]
+		p.recent = append(p.recent, recentMessage{reply.Seq, user, t.world.now})
+		p.recent = p.recent[max(0, len(p.recent)-maxRecentMessages):]
 	}
 }
 
-func (t *town) words() *pb.Content {
+func (t *soakRun) randomContent() *pb.Content {
 	return pb.TextContent(fmt.Sprintf("what is said in call %d", t.calls))
 }
 
-// An act is an action of a user and its probability in percent.
-type act struct {
-	of int
-	do func(t *town, p *place, user string, seq uint64) // seq is the seq of a recent message
-	by bool                                             // only the author of the message does it
+// An soakAction is an action of a user and its probability in percent.
+type soakAction struct {
+	percent    int
+	do         func(t *soakRun, p *soakConversation, user string, seq uint64) // seq is the seq of a recent message
+	authorOnly bool                                                           // only the author of the message does it
 }
 
-var acts = []act{
-	{34, func(t *town, p *place, user string, _ uint64) { t.send(p, user) }, false},
-	{12, func(t *town, p *place, user string, seq uint64) {
+var soakActions = []soakAction{
+	{34, func(t *soakRun, p *soakConversation, user string, _ uint64) { t.send(p, user) }, false},
+	{12, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		t.call(user, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: p.id, Seq: seq})
 	}, false},
-	{3, func(t *town, p *place, user string, seq uint64) {
+	{3, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		t.call(user, "Receipts.MarkDelivered", &pb.MarkDeliveredRequest{ConversationId: p.id, Seq: seq})
 	}, false},
-	{10, func(t *town, p *place, user string, seq uint64) {
+	{10, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		emoji := [][]string{nil, {"👍"}, {"❤️"}, {"👍", "🎉"}}[t.world.rng.IntN(4)]
 		t.call(user, "Reactions.React", &pb.ReactRequest{ConversationId: p.id, Seq: seq, Emoji: emoji})
 	}, false},
-	{6, func(t *town, p *place, user string, seq uint64) {
-		t.call(user, "Messages.Edit", &pb.EditRequest{ConversationId: p.id, Seq: seq, Content: t.words()})
+	{6, func(t *soakRun, p *soakConversation, user string, seq uint64) {
+		t.call(user, "Messages.Edit", &pb.EditRequest{ConversationId: p.id, Seq: seq, Content: t.randomContent()})
 	}, true},
-	{3, func(t *town, p *place, user string, seq uint64) {
+	{3, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		t.call(user, "Messages.Revoke", &pb.RevokeRequest{ConversationId: p.id, Seq: seq})
 	}, true},
-	{3, func(t *town, p *place, user string, seq uint64) {
+	{3, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		t.call(user, "Messages.Delete", &pb.DeleteRequest{ConversationId: p.id, Seqs: []uint64{seq}})
 	}, false},
-	{2, func(t *town, p *place, user string, seq uint64) {
-		to := t.places[t.world.rng.IntN(len(t.places))]
+	{2, func(t *soakRun, p *soakConversation, user string, seq uint64) {
+		to := t.conversations[t.world.rng.IntN(len(t.conversations))]
 		t.call(user, "Messages.Forward", &pb.ForwardRequest{ConversationId: p.id, Seqs: []uint64{seq}, ToConversationId: to.id})
 	}, false},
-	{5, func(t *town, p *place, _ string, _ uint64) { t.comeOrGo(p) }, false},
-	{5, func(t *town, _ *place, user string, _ uint64) {
+	{5, func(t *soakRun, p *soakConversation, _ string, _ uint64) { t.joinOrLeave(p) }, false},
+	{5, func(t *soakRun, _ *soakConversation, user string, _ uint64) {
 		t.call(user, "Devices.Connect", &pb.ConnectDeviceRequest{Os: "linux"})
 	}, false},
-	{5, func(t *town, p *place, user string, _ uint64) {
+	{5, func(t *soakRun, p *soakConversation, user string, _ uint64) {
 		t.call(user, "Typing.Type", &pb.TypeRequest{ConversationId: p.id})
 	}, false},
-	{2, func(t *town, p *place, user string, seq uint64) {
-		t.call(p.in[0], "Pins.Pin", &pb.PinRequest{ConversationId: p.id, Seq: seq})
+	{2, func(t *soakRun, p *soakConversation, user string, seq uint64) {
+		t.call(p.members[0], "Pins.Pin", &pb.PinRequest{ConversationId: p.id, Seq: seq})
 	}, false},
-	{2, func(t *town, p *place, user string, _ uint64) {
-		t.call(p.in[0], "Pins.Unpin", &pb.UnpinRequest{ConversationId: p.id})
+	{2, func(t *soakRun, p *soakConversation, user string, _ uint64) {
+		t.call(p.members[0], "Pins.Unpin", &pb.UnpinRequest{ConversationId: p.id})
 	}, false},
-	{12, func(t *town, p *place, user string, seq uint64) {
+	{12, func(t *soakRun, p *soakConversation, user string, seq uint64) {
 		if p.channel {
 			t.call(user, "Channels.View", &pb.ViewRequest{ConversationId: p.id, Seq: seq})
 		}
 	}, false},
-	{1, func(t *town, p *place, _ string, _ uint64) {
+	{1, func(t *soakRun, p *soakConversation, _ string, _ uint64) {
 		at := t.world.now.Add(3 * time.Hour).UnixMilli()
-		t.call(p.in[0], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: p.id, Content: t.words(), At: at})
+		t.call(p.members[0], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: p.id, Content: t.randomContent(), At: at})
 	}, false},
-	{2, func(t *town, p *place, user string, _ uint64) {
+	{2, func(t *soakRun, p *soakConversation, user string, _ uint64) {
 		text := []string{"", "what I meant to say"}[t.world.rng.IntN(2)]
 		t.call(user, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: p.id, Text: text})
 	}, false},
-	{1, func(t *town, p *place, user string, _ uint64) {
+	{1, func(t *soakRun, p *soakConversation, user string, _ uint64) {
 		t.call(user, "Dialogs.SetMuted", &pb.SetMutedRequest{ConversationId: p.id})
 	}, false},
-	{1, func(t *town, _ *place, user string, _ uint64) {
+	{1, func(t *soakRun, _ *soakConversation, user string, _ uint64) {
 		t.call(user, "Presence.SetStatus", &pb.SetStatusRequest{Status: fmt.Sprint("call ", t.calls)})
 	}, false},
-	{1, func(t *town, _ *place, user string, _ uint64) {
+	{1, func(t *soakRun, _ *soakConversation, user string, _ uint64) {
 		t.call(user, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String(user), Bio: proto.String(fmt.Sprint("call ", t.calls))})
 	}, false},
 }
 
-// live performs a random action, usually with a recent message.
-func (t *town) live() {
+// randomAction performs a random action, usually with a recent message.
+func (t *soakRun) randomAction() {
 	rng := t.world.rng
-	p := t.places[rng.IntN(len(t.places))]
-	user, about := p.in[rng.IntN(len(p.in))], t.remember(p)
+	p := t.conversations[rng.IntN(len(t.conversations))]
+	user, about := p.members[rng.IntN(len(p.members))], t.pickRecentMessage(p)
 	if about.by == "" {
 		t.send(p, user)
 		return
 	}
 	n := 0
-	for _, a := range acts {
-		n += a.of
+	for _, a := range soakActions {
+		n += a.percent
 	}
 	n = rng.IntN(n)
-	for _, a := range acts {
-		if n -= a.of; n >= 0 {
+	for _, a := range soakActions {
+		if n -= a.percent; n >= 0 {
 			continue
 		}
-		if a.by {
+		if a.authorOnly {
 			user = about.by
 		}
 		a.do(t, p, user, about.seq)
@@ -313,24 +313,24 @@ func (t *town) live() {
 	}
 }
 
-// remember returns a recent message of a conversation that still exists, or the zero value if
+// pickRecentMessage returns a recent message of a conversation that still exists, or the zero value if
 // there is none.
-func (t *town) remember(p *place) remark {
-	memory := fresh
-	if t.soak.Keep != 0 {
-		memory = min(memory, time.Duration(t.soak.Keep)*time.Second)
+func (t *soakRun) pickRecentMessage(p *soakConversation) recentMessage {
+	memory := maxRecentAge
+	if t.soak.MessageTTL != 0 {
+		memory = min(memory, time.Duration(t.soak.MessageTTL)*time.Second)
 	}
-	p.said = slices.DeleteFunc(p.said, func(r remark) bool { return t.world.now.Sub(r.at) >= memory })
-	if len(p.said) == 0 {
-		return remark{}
+	p.recent = slices.DeleteFunc(p.recent, func(r recentMessage) bool { return t.world.now.Sub(r.at) >= memory })
+	if len(p.recent) == 0 {
+		return recentMessage{}
 	}
-	return p.said[t.world.rng.IntN(len(p.said))]
+	return p.recent[t.world.rng.IntN(len(p.recent))]
 }
 
-// census restarts the node, and counts and checks the stored rows.
-func (t *town) census(day int) Census {
+// collectStats restarts the node, and counts and checks the stored rows.
+func (t *soakRun) collectStats(day int) StoreStats {
 	w := t.world
-	c := Census{Day: day, Tables: map[string]Counted{}}
+	c := StoreStats{Day: day, Tables: map[string]RowStats{}}
 	if err := w.db.Close(); err != nil {
 		w.fail("close the store: %w", err)
 		return c
@@ -358,8 +358,8 @@ func (t *town) census(day int) Census {
 	err = view.Scan(nil, nil, false, func(key, val []byte) bool {
 		name, bytes := t.rowName(key, val), len(key)+len(val)
 		n := c.Tables[name]
-		c.Tables[name] = Counted{n.Rows + 1, n.Bytes + bytes}
-		c.All = Counted{c.All.Rows + 1, c.All.Bytes + bytes}
+		c.Tables[name] = RowStats{n.Rows + 1, n.Bytes + bytes}
+		c.All = RowStats{c.All.Rows + 1, c.All.Bytes + bytes}
 		return true
 	})
 	_, wrong := t.reg.Verify(view, func(p entity.Problem) { w.fail("day %d: %s", day, p) }, nil)
@@ -370,7 +370,7 @@ func (t *town) census(day int) Census {
 }
 
 // rowName returns the name of a row's table. For events it adds the class.
-func (t *town) rowName(key, val []byte) string {
+func (t *soakRun) rowName(key, val []byte) string {
 	name, err := t.reg.TableOf(key)
 	if err != nil {
 		t.world.fail("a row of the table %q: %w", name, err)
@@ -382,7 +382,7 @@ func (t *town) rowName(key, val []byte) string {
 }
 
 // Tables returns the names of all tables that were counted, in order.
-func Tables(all []Census) []string {
+func Tables(all []StoreStats) []string {
 	names := map[string]bool{}
 	for _, c := range all {
 		for name := range c.Tables {

@@ -14,12 +14,12 @@ import (
 	"kith/actors/policy"
 )
 
-// keptHours is how much longer than promised data may stay: everything is swept within an hour.
-const keptHours = 1.5
+// graceHours is how much longer than promised data may stay: everything is swept within an hour.
+const graceHours = 1.5
 
-// age checks once a day that the store has nothing that should have been deleted, and that nothing
+// checkRetention checks once a day that the store has nothing that should have been deleted, and that nothing
 // was deleted too early.
-func (t *town) age() {
+func (t *soakRun) checkRetention() {
 	w := t.world
 	now, ends := w.core.Now(), map[string]time.Time{}
 	view := w.db.Snapshot()
@@ -30,18 +30,18 @@ func (t *town) age() {
 			w.fail("a row of the table %q: %w", table, err)
 			return false
 		}
-		end, limited := t.end(table, key, val)
+		end, limited := t.rowExpiry(table, key, val)
 		if !limited {
 			return true
 		}
 		ends[string(key)] = end
 		if table != "Log" {
-			t.outlived(string(key), end, now)
+			t.checkNotOverdue(string(key), end, now)
 			return true
 		}
 		// The last event of a log has its position, so it stays until the next one.
-		if at, _ := entity.TimeOf(key, val); last != "" && entity.RefOfKey(key) == entity.RefOfKey([]byte(last)) && now.Sub(at).Hours() > keptHours {
-			t.outlived(last, ends[last], now)
+		if at, _ := entity.TimeOf(key, val); last != "" && entity.RefOfKey(key) == entity.RefOfKey([]byte(last)) && now.Sub(at).Hours() > graceHours {
+			t.checkNotOverdue(last, ends[last], now)
 		}
 		last = string(key)
 		return true
@@ -49,23 +49,23 @@ func (t *town) age() {
 	if err = errors.Join(err, view.Close()); err != nil {
 		w.fail("read the store: %w", err)
 	}
-	for key, end := range t.ends {
+	for key, end := range t.expiries {
 		if _, there := ends[key]; !there && (end.IsZero() || end.After(now)) {
 			w.fail("the row %x was deleted; it had to stay until %s, which is later than %s", key, end, now)
 		}
 	}
-	t.ends = ends
+	t.expiries = ends
 }
 
-func (t *town) outlived(key string, end, now time.Time) {
-	if !end.IsZero() && now.Sub(end).Hours() > keptHours {
+func (t *soakRun) checkNotOverdue(key string, end, now time.Time) {
+	if !end.IsZero() && now.Sub(end).Hours() > graceHours {
 		t.world.fail("the row %x is still there; it had to be deleted by %s, and it is %s", key, end, now)
 	}
 }
 
-// end returns when a row has to be deleted; zero: not before a person does it. Rows of other tables
+// rowExpiry returns when a row has to be deleted; zero: not before a person does it. Rows of other tables
 // are not limited.
-func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) {
+func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limited bool) {
 	pol := &t.soak.Policy
 	switch table {
 	case "Log":
@@ -76,7 +76,7 @@ func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) 
 		life := entity.RecoveryWindow.Of(pol)
 		if entity.ClassOf(val) == pb.Class_HISTORY {
 			life = entity.MessageTTL.Of(pol)
-			if keep := time.Duration(t.soak.Keep) * time.Second; keep != 0 {
+			if keep := time.Duration(t.soak.MessageTTL) * time.Second; keep != 0 {
 				life = keep
 			}
 		}

@@ -38,21 +38,21 @@ type world struct {
 	group   *host.Group // the group that is being committed; nil if there is none
 	atSync  func()      // called during the fsync of a commit
 
-	followers []*follower
-	ending    bool // the node's last life, in which it has all of them
+	consumers []*fakeConsumer
+	lastRun   bool // the node's last life, in which it has all of them
 	erasures  []erasure
 
 	cluster *Cluster // nil: it is a single server; otherwise db and core are those of the last leader
 	check   *checker // nil: without checks
-	tally   map[string]Tally
+	tally   map[string]CallCounts
 	tables  map[string]int
 	failure error // the first failure; what happens after it does not count
 }
 
 // A mailbox holds the jobs of one box.
 type mailbox struct {
-	box  *host.Activation
-	jobs []*host.Job
+	activation *host.Activation
+	jobs       []*host.Job
 }
 
 type timer struct {
@@ -71,7 +71,7 @@ func tenants() map[string]*policy.Policy {
 		}
 		for key, value := range map[string]any{
 			"create_users": true, "erased_user_id_ttl": 24 * time.Hour, "idle_account_ttl": policy.Unlimited,
-			"auto_delete_step": time.Second, "task_retry_window": 30 * 24 * time.Hour, "upload_ttl": fileWait, "view_once_ttl": fileWait,
+			"auto_delete_step": time.Second, "task_retry_window": 30 * 24 * time.Hour, "upload_ttl": unusedFileTTL, "view_once_ttl": unusedFileTTL,
 			"tribe_grace_period": 24 * time.Hour, "translates": true,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
@@ -101,7 +101,7 @@ func newWorld(seed uint64, reg *entity.Registry, active mutant.ID, trace func(st
 		disk: vfs.NewCrashableMem(), clocks: newClocks(),
 	}
 	w.check = newChecker(w)
-	w.followers = []*follower{newFollower(w, historian.Name), newFollower(w, "webhooks"), newFollower(w, "files")}
+	w.consumers = []*fakeConsumer{newFakeConsumer(w, backfillFeature.Name), newFakeConsumer(w, "webhooks"), newFakeConsumer(w, "files")}
 	return w
 }
 
@@ -127,7 +127,7 @@ func (w *world) start() error {
 	}
 	w.db = db
 	w.core, err = host.NewCore(w.config(db))
-	return errors.Join(err, w.woke())
+	return errors.Join(err, w.onRestart())
 }
 
 // config describes the next life of a node.
@@ -135,11 +135,11 @@ func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
-		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Resolver: w, Rooms: roomers, Consumers: w.hire(),
+		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Resolver: w, Rooms: defaultOccupants, Consumers: w.startConsumers(),
 		MaxTellsPerCaller: 3, // So that it is reached.
 	}
 	if w.check != nil {
-		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.answers
+		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.checkAskReplies
 	}
 	return config
 }
@@ -183,7 +183,7 @@ func (w *world) fatal(err error) { w.fail("the node has reported a fault: %w", e
 
 // Spawn, Send, Stop, Wake, Query and After implement the scheduler. They only add to queues;
 // the seed decides what runs next.
-func (w *world) Spawn(b *host.Activation) { b.Handle = &mailbox{box: b} }
+func (w *world) Spawn(b *host.Activation) { b.Handle = &mailbox{activation: b} }
 
 func (w *world) Send(b *host.Activation, j *host.Job) {
 	m := b.Handle.(*mailbox)
@@ -238,8 +238,8 @@ func (w *world) Answer(q *entity.PendingAsk, done func()) {
 	}
 }
 
-// turn runs the next job of a random entity. Tells and timers may arrive late and twice.
-func (w *world) turn() {
+// runNextJob runs the next job of a random entity. Tells and timers may arrive late and twice.
+func (w *world) runNextJob() {
 	i := w.rng.IntN(len(w.queues))
 	m := w.queues[i]
 	j := m.jobs[0]
@@ -250,13 +250,13 @@ func (w *world) turn() {
 	if j.Redeliverable() && w.rng.IntN(8) == 0 {
 		w.core.Redeliver(j)
 	}
-	m.box.Run(j)
+	m.activation.Run(j)
 }
 
 // take begins a commit. Steps continue until sync ends it.
 func (w *world) take() {
 	if w.group = w.core.Take(); w.group != nil && w.check != nil {
-		w.check.taken()
+		w.check.onTake()
 	}
 }
 
@@ -269,7 +269,7 @@ func (w *world) sync() {
 		return
 	}
 	if w.check != nil {
-		w.check.synced()
+		w.check.onSync()
 	}
 	w.core.Release(g)
 }
@@ -281,8 +281,8 @@ func (w *world) query() {
 	f()
 }
 
-// anywhere returns a node that a client may read from, and the last event of each log that it has published.
-func (w *world) anywhere() (*host.Replica, map[entity.Ref]uint64) {
+// anyReplica returns a node that a client may read from, and the last event of each log that it has published.
+func (w *world) anyReplica() (*host.Replica, map[entity.Ref]uint64) {
 	if w.cluster == nil {
 		return w.core.Replica, w.check.heads
 	}
@@ -290,9 +290,9 @@ func (w *world) anywhere() (*host.Replica, map[entity.Ref]uint64) {
 	return n.Replica, n.heads
 }
 
-// pass lets time pass, and runs the timers that are due by then.
-func (w *world) pass(d time.Duration) {
-	w.clocks.pass(d)
+// advance lets time pass, and runs the timers that are due by then.
+func (w *world) advance(d time.Duration) {
+	w.clocks.advance(d)
 	due := w.timers
 	w.timers = nil
 	for _, t := range due {
@@ -350,7 +350,7 @@ func (w *world) crash(midSync bool) error {
 	if now := w.core.Now(); now.Before(before) {
 		w.earlier = now.UnixMilli()
 	}
-	return w.check.crashed()
+	return w.check.checkAfterCrash()
 }
 
 // settle runs until there is nothing left to do.
@@ -362,7 +362,7 @@ func (w *world) settle() {
 	for w.failure == nil {
 		switch {
 		case len(w.queues) > 0:
-			w.turn()
+			w.runNextJob()
 		case w.group != nil:
 			w.sync()
 		case len(w.queries) > 0:
@@ -371,7 +371,7 @@ func (w *world) settle() {
 			if w.take(); w.group == nil && len(w.timers) == 0 {
 				return
 			}
-			w.pass(time.Second)
+			w.advance(time.Second)
 		}
 	}
 }

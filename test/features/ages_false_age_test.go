@@ -69,7 +69,7 @@ var accessGrants = map[string]func(s *server, kim, eve entity.Caller) (via uint6
 	},
 	"guardian": func(s *server, kim, eve entity.Caller) uint64 {
 		policy, _ := policy.Profile("kaliu") // It has guardians.
-		s.Policy(policy)
+		s.SetPolicy(policy)
 		s.makeGuardian(eve, kim)
 		return 0
 	},

@@ -20,7 +20,7 @@ func (s *server) declareAge(id, date string) (c entity.Caller, refused bool) {
 func newServerWithAges(t *testing.T) *server {
 	s := newServer(t)
 	pol, _ := policy.Profile("baba")
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	return s
 }
 
@@ -253,7 +253,7 @@ func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
 }
 
 // failQueriesTo makes all queries to a person fail.
-func (s *server) failQueriesTo(c entity.Caller) { s.Queried = failingReader{s.Rows(), c.Ref()} }
+func (s *server) failQueriesTo(c entity.Caller) { s.QueryRows = failingReader{s.Rows(), c.Ref()} }
 
 func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
 	t.Parallel()
@@ -268,7 +268,7 @@ func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
 	if _, refused := s.Try(eve, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); refused == nil {
 		t.Error("an adult finds kim")
 	}
-	s.Queried = nil
+	s.QueryRows = nil
 	if s.SignUp("ann"); len(s.friends(kim)) > 0 {
 		t.Error("the adult is still a friend of kim")
 	}

@@ -34,7 +34,7 @@ func (g *albumFixture) makeFriends(a, b entity.Caller) {
 // makeMinor makes all people adults but one.
 func (g *albumFixture) makeMinor(minor entity.Caller) {
 	pol, _ := policy.Profile("baba")
-	g.Policy(pol)
+	g.SetPolicy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}

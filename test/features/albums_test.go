@@ -219,7 +219,7 @@ func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
 	g := newAlbumFixture(t, 3)
 	adult, minor := g.add(g.people[1], 1), g.add(g.people[2], 1)
 	pol, _ := policy.Profile("baba")
-	g.Policy(pol)
+	g.SetPolicy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}

@@ -187,7 +187,7 @@ func newObserverFixture(t *testing.T) *observerFixture {
 	pol, _ := policy.Profile("dev")
 	user.AskAge.Set(&pol, true)
 	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	do[*pb.GiveConsentResponse](s.server, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 	name, bio, avatar := "Ann", "sailor", "img/1"
 	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})
@@ -264,7 +264,7 @@ func (s *observerFixture) observe(who string) (all []string) {
 		s.T.Fatal(err)
 	}
 	me := caller(1, who)
-	s.Heard = func(e *entity.Event) {
+	s.OnEvent = func(e *entity.Event) {
 		if slices.Contains(e.Audience.Users, me.Number) {
 			all = append(all, fmt.Sprintf("event %s %s", e.Type.Name, formatWithoutTokens(e.Body)))
 		}

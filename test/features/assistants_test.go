@@ -17,7 +17,7 @@ const assistant = entity.AssistantPrefix + "ask"
 func (s *server) enableAssistant(profile string) {
 	pol, _ := policy.Profile(profile)
 	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
-	s.Policy(pol)
+	s.SetPolicy(pol)
 }
 
 // writeAnswer writes the first piece of an answer.

@@ -16,7 +16,7 @@ const wrongBy = 20 * 24 * time.Hour
 func (s *server) correctClock(by time.Duration) {
 	s.T.Helper()
 	s.moveTime(-by)
-	if err := s.Recall(); err != nil {
+	if err := s.RerunTimers(); err != nil {
 		s.T.Fatal(err)
 	}
 }

@@ -28,7 +28,7 @@ func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("account_delete_delay").Set(&pol, safetyDelay)
 	policy.KeyOf("export_delay").Set(&pol, safetyDelay)
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	s.Ahead = ahead
 	do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{})
 	do[*pb.DeleteAccountResponse](s, ann, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
@@ -118,7 +118,7 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 	idle := newServer(t)
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("idle_account_ttl").Set(&pol, month)
-	idle.Policy(pol)
+	idle.SetPolicy(pol)
 	idle.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	idle.moveTime(month) // The warning.
 	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {
@@ -148,7 +148,7 @@ func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
 	call("Keys.Revoke", &pb.RevokeKeyRequest{Name: "replaced"})
 	call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: "replaced", Hash: []byte("for ever")}})
 	s.moveTime(-1000 * day)
-	if err := s.Recall(); err != nil {
+	if err := s.RerunTimers(); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []int{2, 1} {

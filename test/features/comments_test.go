@@ -148,10 +148,10 @@ func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
 	ann, bob, eve := d.people[0], d.people[1], d.people[2]
 	d.post = d.postFor(ann, pb.TextContent("how are you?"), pb.Readers_CHOSEN, bob.User)
 	thread := do[*pb.OpenThreadResponse](d.server, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
-	d.Queried = d.Rows().Clone()
+	d.QueryRows = d.Rows().Clone()
 	d.Send(bob, thread, "between us")
 	do[*pb.ChangePostResponse](d.server, ann, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
-	d.Queried = nil
+	d.QueryRows = nil
 	d.Send(bob, thread, "for all")
 	for who, want := range map[entity.Caller]int{ann: 2, bob: 2, eve: 1} {
 		if got := d.comments(who, pb.ListCommentsRequest_OLDEST, "").Comments; len(got) != want {

@@ -58,7 +58,7 @@ func TestDevices_SignOutInvalidatesOlderTokens(t *testing.T) {
 	t.Parallel()
 	s := &signOutFixture{server: newServer(t), now: 1_767_225_600}
 	pol, _ := policy.Profile("bench")
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	random := rand.New(rand.NewPCG(1, 2))
 	var all []deviceToken
 	for range 3000 {

@@ -76,14 +76,14 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 	check("one part", 1, &pb.ListDialogsRequest{Limit: 70})
 	pol, _ := policy.Profile("dev")
 	entity.QueryAsks.Set(&pol, 200) // Enough to order 130 dialogs and to show 70.
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	check("few questions", 5, &pb.ListDialogsRequest{Limit: 70, Totals: true})
 	entity.PageItems.Set(&pol, 1000)
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	check("pages larger than the questions", 5, &pb.ListDialogsRequest{})
 	pol, _ = policy.Profile("dev")
 	entity.StepReads.Set(&pol, 2000)
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	check("few reads", 1, &pb.ListDialogsRequest{})
 }
 
@@ -95,7 +95,7 @@ func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	entity.QueryAsks.Set(&pol, 200)
 	entity.StepReads.Set(&pol, 2000)
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	got, token, pages := s.syncAll(alice, "", &pb.SyncRequest{})
 	if len(got) != len(all) || pages < 11 {
 		t.Errorf("the first sync has %d dialogs in %d pages, want %d in 11", len(got), pages, len(all))

@@ -28,7 +28,7 @@ func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 	me := s.createListedPage("reader", "Canary")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
 	pol, _ := policy.Profile("easemob")
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
 		if _, refused := s.Try(me, method, req); refused == nil || refused.Code != entity.Unsupported {
 			t.Errorf("%s is refused with %v", method, refused)
@@ -306,7 +306,7 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 	t.Parallel()
 	owner, reader := caller(1, "owner"), caller(1, "reader")
 	erased := func(s *server, _ uint64) {
-		s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+		s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 		s.DeleteAccount(owner)
 	}
 	tribe := func(s *server) uint64 {
@@ -484,7 +484,7 @@ func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
-	d.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	d.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	for _, gone := range d.people[:2] {
 		d.DeleteAccount(gone)
 		if got := d.discover(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.CountRows("DirectoryEntry") != 1 {

@@ -241,7 +241,7 @@ func checkNoEncounterRows(t *testing.T, ann string) {
 		"a minor":      func(s *server) { s.correctToMinor(me) },
 		"time is over": func(s *server) { s.Wait(14*24*time.Hour + 7*time.Hour) },
 		"erased": func(s *server) {
-			s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+			s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 			s.DeleteAccount(me)
 		},
 	} {

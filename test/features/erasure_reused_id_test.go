@@ -14,7 +14,7 @@ import (
 // reuseID erases somebody, and signs up the next person with their id.
 func (s *server) reuseID(c entity.Caller) {
 	s.T.Helper()
-	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	s.DeleteAccount(c)
 	s.WaitAndSettle(31 * 24 * time.Hour)
 	if out := s.CallInternal(c, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix(), PhoneNumber: bobsNumber}); out.Err != nil {
@@ -163,7 +163,7 @@ func TestErasure_EndsIncomingFriendRequests(t *testing.T) {
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	do[*pb.SendFriendResponse](s, ann, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "bob"})
-	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	s.DeleteAccount(bob)
 	if got := do[*pb.ListFriendRequestsResponse](s, ann, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests; len(got) > 0 {
 		t.Errorf("ann has the requests %v", got)

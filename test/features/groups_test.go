@@ -299,7 +299,7 @@ func TestGroups_FormerMembersCostNoReads(t *testing.T) {
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	entity.StepReads.Set(&pol, 1000)
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	alice := caller(1, "alice")
 	team := s.CreateGroup(alice)
 	for i := range entity.StepReads.Of(&pol) + 1 {

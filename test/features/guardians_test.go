@@ -18,7 +18,7 @@ type guardianFixture struct {
 func newGuardianFixture(t *testing.T) guardianFixture {
 	f := guardianFixture{server: newServer(t)}
 	pol, _ := policy.Profile("kaliu")
-	f.Policy(pol)
+	f.SetPolicy(pol)
 	f.kim, _ = f.declareAge("kim", "2011-06-15")
 	f.mum, _ = f.declareAge("mum", adult)
 	f.ex, _ = f.declareAge("ex", adult)

@@ -109,7 +109,7 @@ func TestLive_EndLeavesNoPoint(t *testing.T) {
 		"direct block": func(w *liveSender) { calls(w, ann, "Privacy.Block", &pb.BlockRequest{UserId: "bob"}) },
 		"direct clear": func(w *liveSender) {
 			chatters, _ := policy.Profile("chatters")
-			w.Policy(chatters)
+			w.SetPolicy(chatters)
 			calls(w, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: w.conversation})
 		},
 		"direct erasure": func(w *liveSender) { w.DeleteAccount(ann) },
@@ -152,8 +152,8 @@ func TestLive_SurvivesChangesToOtherMembers(t *testing.T) {
 	do[*pb.LeaveResponse](s, caller(1, "bob"), "Groups.Leave", &pb.LeaveRequest{ConversationId: conversationID})
 	do[*pb.RevokeResponse](s, ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: conversationID, Seq: s.Send(ann, conversationID, "oops")})
 	s.DeleteAccount(caller(1, "cat"))
-	s.joinAll(conversationID, "bob")   // Who was away is new.
-	if err := s.Recall(); err != nil { // Every timer runs early.
+	s.joinAll(conversationID, "bob")        // Who was away is new.
+	if err := s.RerunTimers(); err != nil { // Every timer runs early.
 		t.Fatal(err)
 	}
 	if got := w.moveNorth(0)[0].Audience.Users; !slices.Equal(got, []uint64{ann.Number}) {

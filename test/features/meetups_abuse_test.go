@@ -308,7 +308,7 @@ func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.WaitAndSettle(60 * 24 * time.Hour)
 	o.WaitAndSettle(-60 * 24 * time.Hour)
-	if err := o.Recall(); err != nil {
+	if err := o.RerunTimers(); err != nil {
 		t.Fatal(err)
 	}
 	got := o.get(o.people[1])

@@ -26,7 +26,7 @@ func newMeetupFixture(t *testing.T, members int, req *pb.CreateMeetupRequest) *m
 	pol, _ := policy.Profile("dev")
 	entity.StepWrites.Set(&pol, 1000)
 	entity.StepReads.Set(&pol, 2000)
-	o.Policy(pol)
+	o.SetPolicy(pol)
 	o.seq = do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(req)).Seq
 	return o
 }

@@ -61,7 +61,7 @@ func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
 	later := sent.At + 3_600_000
 	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent("hello"), At: later})
 	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
-	c.Guests = sim.Guests{{}: {who.User}}
+	c.Occupants = sim.RoomOccupants{{}: {who.User}}
 	requests := map[string]func(*pb.Content) proto.Message{
 		"Messages.Send": func(c *pb.Content) proto.Message { return &pb.SendRequest{ConversationId: team, Content: c} },
 		"Messages.Edit": func(c *pb.Content) proto.Message {

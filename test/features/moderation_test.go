@@ -55,7 +55,7 @@ func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
 	if len(g.cases(admin, g.tribe))+len(g.notices(admin)) > 0 {
 		t.Error("a moderator learns that the tribe was reported")
 	}
-	g.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(admin)
 	if g.WaitAndSettle(time.Minute); g.CountRowsWith(cover) > 0 || len(g.cases(moderator, g.tribe)) != 2 {
 		t.Errorf("%d rows have the cover of an erased person; want none, and both cases", g.CountRowsWith(cover))
@@ -176,7 +176,7 @@ func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
 	if c := g.cases(g.people[0], g.tribe)[0]; c.Content.GetImage() == nil || !g.canFetchTribeFile(g.people[0], ref) {
 		t.Errorf("the case is %v, want one with a picture that can be fetched", c)
 	}
-	g.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(author)
 	if g.WaitAndSettle(time.Minute); g.cases(g.people[0], g.tribe)[0].Content != nil || g.CountRowsWith(ref) > 0 {
 		t.Error("the picture has outlived the erasure of its author")

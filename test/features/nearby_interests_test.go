@@ -104,7 +104,7 @@ func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
 		"replaced":  func(s *server) { s.setInterests(ann, "tea") },
 		"withdrawn": func(s *server) { s.Try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "interests"}) },
 		"erased": func(s *server) {
-			s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+			s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 			s.DeleteAccount(me)
 		},
 	} {

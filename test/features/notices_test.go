@@ -239,7 +239,7 @@ func TestNotices_AssistantDoesNotBypassBlock(t *testing.T) {
 	p := newPushFixture(t)
 	rules := p.rules
 	rules.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
-	p.Policy(rules)
+	p.SetPolicy(rules)
 	p.run("ann", "Groups.Invite", "conversation_id: %d user_ids: %q", p.group, assistant)
 	p.run("bob", "Privacy.Block", `user_id: "cat"`)
 	for who, pushed := range map[string]int{"cat": 0, "ann": 1} {

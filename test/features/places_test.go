@@ -57,11 +57,11 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 		"she is a minor": func(s *server, _ uint64) {
 			pol, _ := policy.Profile("dev")
 			user.AskAge.Set(&pol, true)
-			s.Policy(pol)
+			s.SetPolicy(pol)
 			s.Try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 		},
 		"she is erased": func(s *server, _ uint64) {
-			s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+			s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 			s.DeleteAccount(me)
 		},
 	} {
@@ -85,7 +85,7 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 				if len(rows()) != 3 || !s.AnyRowHas(point) {
 					t.Fatalf("the place has the rows %v", rows())
 				}
-				s.Heard = func(e *entity.Event) {
+				s.OnEvent = func(e *entity.Event) {
 					if e.Type.Name == "PlaceChanged" || e.Type.Name == "GroupDissolved" {
 						told++
 					}

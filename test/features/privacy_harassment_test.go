@@ -114,7 +114,7 @@ func TestPrivacy_DeletingOrPinningAcceptsNoRequest(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	pol, _ := policy.Profile("chatters")
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
 	seq := s.Send(eve, chat, "an insult")

@@ -39,7 +39,7 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("max_privacy_exceptions").Set(&pol, most)
 	entity.StepReads.Set(&pol, 2000) // The least, so nothing may read all of them.
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	ann, first, other := s.SignUp("ann"), s.SignUp("p0"), s.SignUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
 	req := &pb.SetPrivacyExceptionRequest{Act: pb.PrivacyAction_SEE_BIO, Rule: pb.SetPrivacyExceptionRequest_REFUSED}
@@ -56,7 +56,7 @@ func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	if excepted, usual := s.card(first, ann, 0).Bio, s.card(other, ann, 0).Bio; excepted != "" || usual == "" {
 		t.Errorf("the excepted person sees %q and another one %q, want that only the second sees the bio", excepted, usual)
 	}
-	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	if s.DeleteAccount(ann); s.CountRowsWith("p9999") != 0 {
 		t.Error("exceptions have outlived their owner")
 	}

@@ -176,7 +176,7 @@ func TestPush_ReadingNoticesResetsThrottle(t *testing.T) {
 func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
-	p.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	p.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	p.say("bob", p.direct, "hi")
 	channel := p.run("eve", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("ann", "Groups.Join", "conversation_id: %d", channel)

@@ -12,7 +12,7 @@ import (
 func TestPush_GivingUpEmitsEvent(t *testing.T) {
 	t.Parallel()
 	p, givenUp := newPushFixture(t), 0
-	p.Heard = func(e *entity.Event) {
+	p.OnEvent = func(e *entity.Event) {
 		if p.onEvent(e); e.Type.Name == "PushGivenUp" {
 			givenUp++
 		}

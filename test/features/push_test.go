@@ -38,7 +38,7 @@ func newPushFixture(t *testing.T, pol ...any) *pushFixture {
 		policy.KeyOf(pol[i].(string)).Set(&rules, pol[i+1])
 	}
 	p.rules = rules
-	p.Policy(rules)
+	p.SetPolicy(rules)
 	for _, user := range []string{"ann", "bob", "cat", "eve"} {
 		p.run(user, "Devices.Connect", "")
 	}
@@ -49,7 +49,7 @@ func newPushFixture(t *testing.T, pol ...any) *pushFixture {
 	p.run("bob", "Groups.Join", "conversation_id: %d", p.group)
 	p.run("cat", "Groups.Join", "conversation_id: %d", p.group)
 	p.register("bob", `provider: FCM token: "the-token-of-bob"`)
-	p.Heard = p.onEvent
+	p.OnEvent = p.onEvent
 	return p
 }
 

@@ -21,7 +21,7 @@ func TestRetention_HoldsForOneYear(t *testing.T) {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()
 			pol, _ := policy.Profile(profile)
-			soak := sim.Soak{Seed: *seed, Policy: pol, PerDay: perDay, Census: []int{days}}
+			soak := sim.Soak{Seed: *seed, Policy: pol, PerDay: perDay, StatsDays: []int{days}}
 			if _, _, err := soak.Run(feature.All...); err != nil {
 				t.Fatal(err)
 			}

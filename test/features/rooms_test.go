@@ -18,7 +18,7 @@ import (
 // createRoom opens a room in which its owner and some others are.
 func (s *server) createRoom(owner entity.Caller, others ...string) uint64 {
 	s.T.Helper()
-	s.Guests = sim.Guests{{}: append([]string{owner.User}, others...)}
+	s.Occupants = sim.RoomOccupants{{}: append([]string{owner.User}, others...)}
 	return do[*pb.CreateRoomResponse](s, owner, "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"}).ConversationId
 }
 
@@ -123,7 +123,7 @@ func TestRooms_TrackBlockedSpeakers(t *testing.T) {
 func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{})
+	s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	owner, first, second, banned := s.SignUp("olivia"), s.SignUp("fiona"), s.SignUp("simon"), s.SignUp("boris")
 	room := s.createRoom(owner, "fiona", "simon")
 	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
@@ -236,7 +236,7 @@ func TestRooms_RecheckedAfterCorrectionToMinor(t *testing.T) {
 	mia := s.SignUp("mia")
 	room := s.createRoom(mia)
 	var own, guests bool
-	s.Heard = func(e *entity.Event) {
+	s.OnEvent = func(e *entity.Event) {
 		if _, ok := e.Body.(*pb.AccessChanged); ok {
 			own = own || slices.Contains(e.Audience.Users, mia.Number)
 			guests = guests || e.Ref.ID == room && e.Audience.Subscribers

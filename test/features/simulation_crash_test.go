@@ -39,7 +39,7 @@ func TestCrash(t *testing.T) {
 	if *first == 0 && *timeBox > 0 {
 		from = uint64(start.UnixNano())
 	}
-	tally, n := map[string]sim.Tally{}, 0
+	tally, n := map[string]sim.CallCounts{}, 0
 	for ; n < *seeds || time.Since(start) < *timeBox; n++ {
 		if err := sim.Crash(sim.Run{Seed: from + uint64(n), Steps: *steps, Tally: tally}, feature.All...); err != nil {
 			t.Fatal(err)
@@ -114,7 +114,7 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 func coverageOf(t *testing.T, seed uint64) []string {
 	all := slices.Clone(feature.All) // A random request for a reminder hardly ever names a message that its caller reads.
 	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].SimHints.Sequence = []string{"Reminders.Set"}
-	run := sim.Run{Seed: seed, Steps: *steps, Tables: map[string]int{}, Tally: map[string]sim.Tally{}}
+	run := sim.Run{Seed: seed, Steps: *steps, Tables: map[string]int{}, Tally: map[string]sim.CallCounts{}}
 	if err := sim.Crash(run, all...); err != nil {
 		t.Fatal(err)
 	}

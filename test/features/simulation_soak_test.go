@@ -51,8 +51,8 @@ func TestSoak(t *testing.T) {
 	for name, keep := range map[string]time.Duration{"messages are kept for good": 0, "messages are kept for a day": 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			soak := sim.Soak{
-				Seed: *seed, Policy: pol, PerDay: *perDay, Keep: uint32(keep.Seconds()),
-				Census: []int{month, 2 * month, 3 * month, 4 * month},
+				Seed: *seed, Policy: pol, PerDay: *perDay, MessageTTL: uint32(keep.Seconds()),
+				StatsDays: []int{month, 2 * month, 3 * month, 4 * month},
 			}
 			all, tally, err := soak.Run(feature.All...)
 			if err != nil {
@@ -77,10 +77,10 @@ func TestSoak(t *testing.T) {
 
 // compareCensus reports the tables that have grown but should not, and files that have grown
 // more than their rows.
-func compareCensus(t *testing.T, before, after sim.Census, mayGrow map[string]string) {
+func compareCensus(t *testing.T, before, after sim.StoreStats, mayGrow map[string]string) {
 	t.Helper()
 	was, is := before.All, after.All
-	for _, name := range sim.Tables([]sim.Census{before, after}) {
+	for _, name := range sim.Tables([]sim.StoreStats{before, after}) {
 		then, now := before.Tables[name], after.Tables[name]
 		if mayGrow[name] != "" {
 			was.Bytes, is.Bytes = was.Bytes-then.Bytes, is.Bytes-now.Bytes
@@ -103,19 +103,19 @@ func compareCensus(t *testing.T, before, after sim.Census, mayGrow map[string]st
 	}
 }
 
-func printCensus(all []sim.Census) {
-	line := func(name string, of func(c sim.Census) string) {
+func printCensus(all []sim.StoreStats) {
+	line := func(name string, of func(c sim.StoreStats) string) {
 		fmt.Printf("%-16s", name)
 		for _, c := range all {
 			fmt.Printf(" %17s", of(c))
 		}
 		fmt.Println()
 	}
-	cell := func(n sim.Counted) string { return fmt.Sprintf("%d %8dB", n.Rows, n.Bytes) }
-	line("day", func(c sim.Census) string { return fmt.Sprint(c.Day) })
+	cell := func(n sim.RowStats) string { return fmt.Sprintf("%d %8dB", n.Rows, n.Bytes) }
+	line("day", func(c sim.StoreStats) string { return fmt.Sprint(c.Day) })
 	for _, name := range slices.DeleteFunc(sim.Tables(all), func(name string) bool { return name == "LastCommit" || name == "TenantNumber" }) {
-		line(name, func(c sim.Census) string { return cell(c.Tables[name]) })
+		line(name, func(c sim.StoreStats) string { return cell(c.Tables[name]) })
 	}
-	line("all", func(c sim.Census) string { return cell(c.All) })
-	line("files", func(c sim.Census) string { return fmt.Sprintf("%dB", c.Disk) })
+	line("all", func(c sim.StoreStats) string { return cell(c.All) })
+	line("files", func(c sim.StoreStats) string { return fmt.Sprintf("%dB", c.Disk) })
 }

@@ -29,7 +29,7 @@ func newServerWithTerms(t *testing.T) *server {
 		{Number: 2, From: begin.Add(time.Hour), Texts: in("Hello!\n\nWe store names.\n\nBye")},
 		{Number: 3, From: begin.Add(2 * time.Hour), Material: true, Texts: in("Hello!\n\nWe store names.\n\nWe store pictures.")},
 	}
-	s.Policy(pol)
+	s.SetPolicy(pol)
 	return s
 }
 

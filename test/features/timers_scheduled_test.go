@@ -25,7 +25,7 @@ func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 	}
 	s.failQueriesTo(ann)
 	s.WaitAndSettle(2 * time.Minute)
-	s.Queried = nil
+	s.QueryRows = nil
 	s.WaitAndSettle(2 * time.Minute)
 	if got := s.texts(bob, chat); !slices.Equal(got, want) {
 		t.Errorf("bob has %q, want %q", got, want)
@@ -179,7 +179,7 @@ func TestTimers_WaitsForUnreachableAuthor(t *testing.T) {
 	if s.WaitAndSettle(time.Hour); len(s.texts(bob, chat)) > 0 {
 		t.Error("it is sent, although ann may be suspended")
 	}
-	s.Queried = nil
+	s.QueryRows = nil
 	if s.WaitAndSettle(time.Hour); len(s.texts(bob, chat)) != 1 {
 		t.Error("it is lost")
 	}

@@ -33,7 +33,7 @@ func TestTyping_HiddenFromBlockedUserInGroup(t *testing.T) {
 	s.Join(cid, group)
 	s.Block(ann, bob)
 	var heard []uint64
-	s.Heard = func(e *entity.Event) { heard = append(heard, e.Audience.Users...) }
+	s.OnEvent = func(e *entity.Event) { heard = append(heard, e.Audience.Users...) }
 	do[*pb.TypeResponse](s, ann, "Typing.Type", &pb.TypeRequest{ConversationId: group})
 	if slices.Contains(heard, bob.Number) || !slices.Contains(heard, cid.Number) {
 		t.Errorf("%v see it, want %d and not %d", heard, cid.Number, bob.Number)

@@ -44,7 +44,7 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	for _, followed := range []bool{true, false} {
 		s, ann := newServer(t), caller(1, "annabel")
-		s.Outside("Accounts.RecordErasure", &pb.RecordErasureResponse{Followed: followed})
+		s.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{Followed: followed})
 		s.SetLimit("idle_account_ttl", month)
 		s.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 		for _, want := range []string{"account.idle annabel", "account.erased annabel"} {

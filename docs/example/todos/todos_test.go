@@ -20,7 +20,7 @@ func TestCrash(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	tally := map[string]sim.Tally{}
+	tally := map[string]sim.CallCounts{}
 	missing := []string{"Todos.Add", "Todos.Finish", "Todos.List"}
 	const least, most = 4, 40 // Seeds. Each calls only some of the server's methods.
 	for seed := uint64(1); seed <= least || len(missing) > 0 && seed <= most; seed++ {

@@ -68,7 +68,7 @@ func newFixture(t *testing.T, keys ...any) *fixture {
 	_, key, err := ed25519.GenerateKey(nil)
 	must(t, err)
 	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &pol, Key: key}}
-	fx.server.Policy(pol)
+	fx.server.SetPolicy(pol)
 	fx.Service = New(Deps{Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil))})
 	fx.Set(fx.tenant)
 	return fx
