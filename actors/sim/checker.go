@@ -40,7 +40,7 @@ type checker struct {
 	guardianCode string // for the next guardian; empty: there is none
 }
 
-// A commitState is everything that becomes durable with the same fsync.
+// A commitState holds the writes and effects that become durable with one fsync.
 type commitState struct {
 	writes  []entity.Write
 	effects []func()
@@ -175,8 +175,8 @@ func (c *checker) compare(b *host.Activation, j *host.Job, env entity.Env, out *
 	}
 }
 
-// diffWrites describes the first write that differs, or returns "". It ignores the stamp of a
-// row that is rewritten during its first commit. That stamp does not depend on the rows alone:
+// diffWrites describes the first write that differs, or returns "". It ignores the revision of a
+// row that is rewritten during its first commit. That revision does not depend on the rows alone:
 // it is in the store, but not yet in the entity's cache.
 func diffWrites(got, want []entity.Write) string {
 	if len(got) != len(want) {
@@ -274,7 +274,7 @@ func (c *checker) checkAskReplies(questions []*entity.PendingAsk) {
 	}
 }
 
-// queryEnv returns the turn of a query.
+// queryEnv returns the environment of a query.
 func (c *checker) queryEnv(to entity.Ref) entity.Env {
 	return entity.Env{Now: c.w.core.Now(), SystemTime: c.w.now, Policy: c.w.core.Policy(to.Tenant), Incarnation: c.w.db.Incarnation(), Rooms: defaultOccupants}
 }
@@ -318,6 +318,7 @@ func (c *checker) lastCommit() (revision uint64, at entity.CommitMeta) {
 	return revision, at
 }
 
+// rowsWithRevision adds the row with the last commit's revision to a Reader.
 type rowsWithRevision struct {
 	entity.Reader
 	last entity.Write

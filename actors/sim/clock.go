@@ -37,7 +37,7 @@ func newClocks() clocks {
 	return clocks{now: start, real: start, boot: 1, lags: map[[2]int64]int64{}}
 }
 
-// Now, Elapsed and Witness implement the node's clock.
+// Now, Elapsed and Status implement the node's clock.
 func (c *clocks) Now() time.Time         { return c.now }
 func (c *clocks) Elapsed() time.Duration { return c.elapsed }
 func (c *clocks) Status() host.ClockStatus {

@@ -11,11 +11,11 @@ import (
 	"kith/storage"
 )
 
-// Machines are what the nodes of a Cluster run on: a log, disks and a network, with their faults. Only Pass and Settle let
+// Machines are what the nodes of a Cluster run on: a log, disks and a network, with their faults. Only Advance and Settle let
 // them work. Their time is not that of the entities, for which hours go by between two heartbeats.
 type Machines interface {
 	Advance(time.Duration)
-	// StartFaults begins faults, and Calm ends them.
+	// StartFaults begins faults, and StopFaults ends them.
 	StartFaults()
 	StopFaults()
 	// CutAllPower cuts the power of all for a moment.
@@ -54,13 +54,13 @@ type batch struct {
 	committed bool // some node has applied it
 }
 
-// A logPosition is a place in the log of an entity.
+// A logPosition identifies an event in an entity's log.
 type logPosition struct {
 	ref entity.Ref
 	seq uint64
 }
 
-// emittedEvent is the last event that a Step has made for a spot.
+// An emittedEvent is the latest event emitted at a logPosition, with the batch of its Step.
 type emittedEvent struct {
 	*entity.Event
 	*batch
@@ -82,7 +82,7 @@ func (c *Cluster) Bootstrap(db *storage.DB) error {
 	return err
 }
 
-// Run performs some random actions in a storm, and then the final checks. It returns the first failure.
+// Run performs some random actions with faults enabled, and then the final checks. It returns the first failure.
 func (c *Cluster) Run(steps int) error {
 	c.settle()
 	c.machines.StartFaults()
@@ -151,7 +151,7 @@ func (c *Cluster) tick(most time.Duration) {
 func (c *Cluster) query() bool {
 	first := c.w.rng.IntN(len(c.nodes) + 1)
 	for i := range len(c.nodes) + 1 {
-		queries := &c.w.queries // Those of the leader's followers and questions.
+		queries := &c.w.queries // Those of the leader's consumers and questions.
 		if at := (first + i) % (len(c.nodes) + 1); at < len(c.nodes) {
 			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].caughtUp() {
 				continue
@@ -239,7 +239,7 @@ func (c *Cluster) observe(call *entity.Call, out *entity.Outcome) {
 
 func (c *Cluster) anyNode() *Node { return c.nodes[c.w.rng.IntN(len(c.nodes))] }
 
-// A Endpoint is where clients come into a Node.
+// An Endpoint accepts client calls for a Node.
 type Endpoint interface {
 	fmt.Stringer
 	// Submit returns an error instead of calling done if it does not take a command.

@@ -48,7 +48,7 @@ type attempt struct {
 	outcome string // of that Step
 }
 
-// A pendingQuery is a query that is not answered.
+// A pendingQuery is a query that has no reply yet.
 type pendingQuery struct {
 	call *entity.Call
 	node *Node // nil: it has to be asked again

@@ -13,13 +13,14 @@ import (
 	"kith/actors/pb"
 )
 
-// backfillFeature is a follower that wants the past. In some lives of the node it is missing, so that it
-// starts anew on a store with many logs.
+// backfillFeature declares a consumer with backfill. Some runs of the node omit it, so that it
+// starts again on a store with many logs.
 var backfillFeature = entity.Feature{Name: "historian", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Backfill: true}),
 }}
 
-// A fakeConsumer handles events early, late, several times or with errors, and checks which it gets.
+// A fakeConsumer is a journal consumer that handles events early, late, repeatedly or with errors.
+// It checks that it receives every event in order.
 type fakeConsumer struct {
 	w    *world
 	name string
@@ -33,7 +34,7 @@ func newFakeConsumer(w *world, name string) *fakeConsumer {
 	return &fakeConsumer{w: w, name: name, wanted: map[entity.Ref][]uint64{}, handled: map[entity.Ref]uint64{}}
 }
 
-// startConsumers returns the followers of the node's next life.
+// startConsumers returns the consumers of the node's next run.
 func (w *world) startConsumers() map[string]host.Consumer {
 	all := map[string]host.Consumer{}
 	for _, f := range w.consumers {
@@ -49,7 +50,7 @@ func (w *world) recordEvents(events []*entity.Event) {
 	for _, f := range w.consumers {
 		for _, e := range events {
 			if w.reg.Consumer(f.name).Consumes(e.Type.Number) {
-				// The id of an erased person is used again. Followers cannot tell the two logs apart: see decision 148.
+				// The id of an erased person is used again. Consumers cannot tell the two logs apart: see decision 148.
 				if old := f.wanted[e.Ref]; len(old) > 0 && e.Ref.Kind == pb.Kind_USER && e.Seq <= old[len(old)-1] {
 					f.handled[e.Ref] = max(f.handled[e.Ref], old[len(old)-1])
 				}
@@ -90,7 +91,7 @@ func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	f.panics = 0
 }
 
-// checkComplete checks that the follower has handled every event of a log before a seq, except those
+// checkComplete checks that the consumer has handled every event of a log before a seq, except those
 // that were given up, or deleted before it could read them in the past.
 func (f *fakeConsumer) checkComplete(ref entity.Ref, before uint64) {
 	for _, seq := range f.wanted[ref] {
@@ -134,7 +135,7 @@ func (w *world) recordDeadLetters(rows entity.Reader, shard uint16) {
 	}
 }
 
-// checkConsumers checks at the end that every follower has got everything.
+// checkConsumers checks at the end that every consumer has got everything.
 func (w *world) checkConsumers() {
 	for _, f := range w.consumers {
 		for ref, seqs := range f.wanted {

@@ -28,8 +28,7 @@ type Run struct {
 	Trace func(format string, args ...any)
 }
 
-// A CallCounts counts how often a method succeeded and how often it was refused. Repeated requests
-// are not counted.
+// CallCounts counts the successful and refused calls of a method, excluding retries.
 type CallCounts struct{ OK, Refused int }
 
 // Crash runs random calls of every method on the real host and the real storage. It simulates

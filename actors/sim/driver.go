@@ -34,7 +34,7 @@ type driver struct {
 	by               entity.Ref         // who makes the next call
 	planned          []*entity.Call     // the next calls, sometimes with others in between; nil: see pause
 	item             uint64             // the scheduled message that the next call refers to; 0: any
-	encounterPending bool               // phones have met, and the story goes on
+	encounterPending bool               // phones have met, and the scenario goes on
 
 	features []entity.Feature
 	hints    entity.SimHints // of the feature whose method is called next

@@ -13,7 +13,8 @@ import (
 // maxAlbums bounds the albums that are planned, each of which leads to another upload.
 const maxAlbums = 3
 
-// An album is one that was made. Random calls would hardly ever bring an album, a file of the caller and a plea together.
+// An album is a created album. The driver plans its uploads and removal requests, which random
+// calls would rarely combine.
 type album struct {
 	in      entity.Ref
 	seq     uint64

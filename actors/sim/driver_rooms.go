@@ -9,8 +9,8 @@ import (
 	"kith/actors/pb"
 )
 
-// RoomOccupants stands for the gateway: it has the ids of those who are in each room, in the order of their coming. Those under the
-// zero Ref are in every room.
+// RoomOccupants fakes the gateway's room presence. It lists the user ids in each room, in order of
+// arrival. Users under the zero Ref are in every room.
 type RoomOccupants map[entity.Ref][]string
 
 func (g RoomOccupants) of(room entity.Ref) []string { return slices.Concat(g[entity.Ref{}], g[room]) }

@@ -183,7 +183,7 @@ func (p *printer) recipients(e *entity.Event) string {
 		last = ", the last for " + p.user(e.LastFor)
 	}
 	if e.Stubbed {
-		last += ", veiled"
+		last += ", as a stub"
 	}
 	return " → " + strings.Join(names, " ") + last
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // A Model is a very simple storage: a map and its sorted keys. The real storage is compared
-// with it. It keeps values as they are; whoever commits sets the stamps.
+// with it. It keeps values as they are; whoever commits sets the revisions.
 type Model struct {
 	rows map[string][]byte
 	keys []string // sorted

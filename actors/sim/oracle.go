@@ -26,7 +26,7 @@ type oracle struct {
 	friends map[entity.Ref]map[string]bool // likewise
 	minors  map[entity.Ref]bool
 
-	readable   map[string]bool // the result of words after readableAt commits
+	readable   map[string]bool // the result of readableMarkers after readableAt commits
 	readableAt int
 
 	encounterActions map[encounterAction]bool
@@ -36,7 +36,7 @@ type oracle struct {
 	openUsage []usageRecord // questions whose record is not complete
 }
 
-// A conversationModel is what the oracle knows about one conversation.
+// A conversationModel is the oracle's state of one conversation.
 type conversationModel struct {
 	oracle        *oracle
 	ref           entity.Ref
@@ -82,6 +82,7 @@ type conversationModel struct {
 
 type interval struct{ from, through uint64 } // through is 0 for current members
 
+// A messageModel is the oracle's state of one message.
 type messageModel struct {
 	content       *pb.Content // nil: revoked
 	by            string      // user id; empty: the event has no author
@@ -253,7 +254,7 @@ func (t *conversationModel) mayRead(user string, seq uint64) bool {
 	return !t.deleted[user][seq] && t.inReadableRange(user, seq) && !t.withholds(user, seq)
 }
 
-// inReadableRange is like may, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
+// inReadableRange is like mayRead, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
 func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 	if t.posts.post != 0 {
 		return t.mayReadThread(user) || seq <= t.posts.wrote[user]

@@ -24,7 +24,7 @@ func Assistant(name string) *pb.AssistantItem {
 	}
 }
 
-// The driver plays the follower that asks a model, and a worse one than the real one: it repeats pieces, leaves some out, writes
+// The driver plays the consumer that asks a model, and a worse one than the real one: it repeats pieces, leaves some out, writes
 // late, and begins again. The oracle decides by itself which messages are questions, and what the text of each answer is.
 
 // assistant is the user id of the one that both tenants have.
@@ -40,7 +40,7 @@ type question struct {
 	plannedAttempts int // how often the driver has planned an attempt
 }
 
-// An usageRecord is the record of a question that has begun.
+// A usageRecord identifies the usage entry of a question that was admitted.
 type usageRecord struct {
 	asker entity.Caller
 	use   uint64
@@ -100,7 +100,7 @@ func (d *driver) settleCall(a usageRecord, text string) *entity.Call {
 	return d.ownCall(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
 }
 
-// planAnswerAttempt plans the calls of the follower, and what people do meanwhile.
+// planAnswerAttempt plans the calls of the consumer, and what people do meanwhile.
 func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 	tenant, id := d.conv.ref.Tenant, d.conv.ref.ID
 	server, asker := entity.Caller{Tenant: tenant}, userCaller(tenant, q.asker)
@@ -174,7 +174,7 @@ func (t *conversationModel) openQuestions() []uint64 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.questions)), func(seq uint64) bool { return t.questions[seq].ended })
 }
 
-// recordAssistantCall learns from a call of the follower. It runs before the events of that call are known.
+// recordAssistantCall learns from a call of the consumer. It runs before the events of that call are known.
 func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 	switch req := c.Req.(type) {
 	case *pb.AdmitQuestionRequest:
@@ -328,7 +328,7 @@ func (t *conversationModel) checkPassage(user string, p *pb.Passage) string {
 	return ""
 }
 
-// awaitAnswers checks that each answer ends without the follower. That takes half an hour, or twice as long after a wrong clock.
+// awaitAnswers checks that each answer ends without the consumer. That takes half an hour, or twice as long after a wrong clock.
 func (d *driver) awaitAnswers() {
 	for _, t := range slices.SortedFunc(maps.Values(d.w.check.oracle.conversations), byRef) {
 		for waits := 0; len(t.openQuestions()) > 0 && d.w.failure == nil; waits++ {
@@ -342,7 +342,7 @@ func (d *driver) awaitAnswers() {
 }
 
 // writeCanaryQuestions makes somebody ask the canary twice, and get it as the answer. It returns the next piece of the second one.
-// Their talk must go with them, also where the messages of erased people stay.
+// Their conversation must go with them, also where the messages of erased people stay.
 func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
 	id, server := d.w.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
 	do := func(c *entity.Call) {

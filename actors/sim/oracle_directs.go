@@ -15,8 +15,8 @@ import (
 // notice it. So the oracle learns from the calls and tells that change them, and decides by itself
 // who receives and reads what is sent afterwards.
 
-// A directModel is what the oracle knows about the two people of a direct conversation, which may not
-// exist yet.
+// A directModel is the oracle's state of both sides of a direct conversation, which may not exist
+// yet.
 type directModel struct {
 	people   []string              // empty: there is no conversation yet
 	waits    string                // the one who has not accepted the other yet, or ""
@@ -28,6 +28,7 @@ type directModel struct {
 	clearing *uint64         // the last event that somebody with a closed side keeps, while the messages are deleted
 }
 
+// A blockState is a user's latest block or unblock in a direct conversation.
 type blockState struct {
 	seq     uint64
 	blocked bool

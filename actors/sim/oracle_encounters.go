@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A encounterAction is something that a user has done about encounters: said a word, or waved at somebody.
+// An encounterAction records that a user has reported a token, or has waved at another user.
 type encounterAction struct {
 	by          entity.Ref
 	token, wave string

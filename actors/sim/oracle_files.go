@@ -21,16 +21,16 @@ const unusedFileTTL = time.Hour
 type upload struct {
 	by       entity.Caller
 	ref      string
-	viewOnce bool // it is sent only as a picture that opens once
+	viewOnce bool // it is sent only as a view-once image
 	planned  bool // the rest of its upload
 	unsent   bool // it is complete, and nothing is planned for it yet
 	deleted  bool // by its owner or the scanner
 }
 
-// A fileModel knows the files and objects that durably exist.
+// A fileModel tracks the durable files, albums and stored objects.
 type fileModel struct {
 	uploads  []*upload
-	unopened []*entity.Event // new pictures that open once
+	unopened []*entity.Event // new view-once images
 	albums   []album
 	objects  map[string]bool // false: it was discarded
 	// These people have lost a file to a message that was counted later than a server would ever be: in
@@ -38,7 +38,7 @@ type fileModel struct {
 	overtaken map[entity.Ref]bool
 }
 
-// observeStep returns what an outcome means for the depot when it is durable. Its writes are not in rows yet.
+// observeStep returns what an outcome means for the model when it is durable. Its writes are not in rows yet.
 func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	late := false
 	if j.IsTell() {
@@ -136,7 +136,7 @@ func (d *driver) planUploadSteps() {
 	}
 }
 
-// planOpenViewOnce plans that everybody in the conversation opens a picture.
+// planOpenViewOnce plans that everybody in the conversation opens an image.
 func (d *driver) planOpenViewOnce(seq uint64) {
 	ref := d.conv.ref
 	for _, user := range userIDs {

@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A liveLocation is a live location that has begun.
+// A liveLocation is the oracle's state of a shared live location.
 type liveLocation struct {
 	by      entity.Caller
 	stopped bool

@@ -20,7 +20,7 @@ import (
 // The oracle gives out the seats of meetups itself, from what people have asked for, and checks each notice that somebody has
 // moved up. Only the times of dates are read from rows: dates_test.go is about them.
 
-// A meetupModel is what the oracle knows about one.
+// A meetupModel is the oracle's state of one meetup.
 type meetupModel struct {
 	seats, guests      uint32
 	title, description string
@@ -30,7 +30,7 @@ type meetupModel struct {
 	over               map[uint32]bool        // dates that have ended at some time, whatever the clock says now
 }
 
-// A attendee is somebody who has a seat, or waits for one.
+// An attendee has a seat at a meetup, or is on its waitlist.
 type attendee struct {
 	user        string
 	guests      uint32

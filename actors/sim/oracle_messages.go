@@ -115,7 +115,7 @@ func (o *oracle) checkPins(c *entity.Call, resp *pb.ListPinsResponse) string {
 	return ""
 }
 
-// An forwardSource is a message that was forwarded.
+// A forwardSource is a message that was forwarded.
 type forwardSource struct {
 	ref entity.Ref
 	seq uint64

@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A pageModel is what the oracle knows about somebody's page, which may not exist yet. Its followers are
+// A pageModel is the oracle's state of a user's page, which may not exist yet. The followers are
 // the members of the conversation.
 type pageModel struct {
 	owner   string          // empty: there is no page yet

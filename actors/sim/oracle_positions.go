@@ -26,7 +26,7 @@ func (d *driver) connect() {
 // checkInitialPositions describes the error in what a device receives when it connects, or returns "".
 // It must contain every conversation whose events the user receives, even if there are no new
 // ones, because the device can only recover events of these conversations. Its node has
-// published the commits up to stamp, and with them the events up to heads.
+// published the commits up to revision, and with them the events up to heads.
 func (d *driver) checkInitialPositions(owner entity.Caller, got entity.InitialPositions, revision uint64, heads map[entity.Ref]uint64) string {
 	w := d.w
 	if got.Positions[0].Err != nil {

@@ -20,7 +20,8 @@ import (
 // blocks, friendships and follows. Bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
 // So is whether a comment has crossed a change of its post's readers, which depends on when an ask was answered.
 
-// A postsModel is what the oracle knows about a tribe, a page or a thread, besides its messages.
+// A postsModel is the oracle's state of a tribe, a page or a comment thread, apart from its
+// messages.
 type postsModel struct {
 	tribe         bool
 	name          string
@@ -134,7 +135,7 @@ func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body pro
 		t.posts.wrote[e.By] = e.Seq
 	}
 	if _, sent := o.w.reg.ForAudience(e).Body.(*pb.Stub); sent != t.needsStub(e.Seq) {
-		o.w.fail("%s: event %d (%s) is veiled: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
+		o.w.fail("%s: event %d (%s) is a stub: %v, which is wrong", t.ref, e.Seq, e.Type.Name, sent)
 	}
 }
 
@@ -233,7 +234,7 @@ func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
 	return t.mayReadPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
 }
 
-// mayReadThread is discusses for a thread.
+// mayReadThread is mayReadComments for a thread.
 func (t *conversationModel) mayReadThread(user string) bool {
 	return t.dissolved == 0 && t.posts.parent.mayReadComments(user, t.posts.post)
 }

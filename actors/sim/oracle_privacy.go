@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A privacyModel is what the oracle knows about the privacy settings of a conversation.
+// A privacyModel is the oracle's state of a conversation's privacy settings.
 type privacyModel struct {
 	discreet       map[string]bool   // by user id
 	receiptsOff    map[string]bool   // whose read receipts this conversation knows to be off, by user id

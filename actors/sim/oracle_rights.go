@@ -16,7 +16,7 @@ import (
 // The oracle learns custom roles, restrictions and the ends of bans from durable calls. It checks that nobody sends
 // against them, and that the admin log has only the texts that it may keep.
 
-// A rightsModel is what was allowed and denied in a conversation, beyond ranks.
+// A rightsModel is the oracle's state of a conversation's custom roles, restrictions and bans.
 type rightsModel struct {
 	roles        map[uint32]*pb.CustomRole
 	held         map[string]map[uint32]bool // by user id and role; false: they have left since, so only its denials count
@@ -35,7 +35,7 @@ func newRightsModel() rightsModel {
 	}
 }
 
-// observeRights returns a function that checks a Step against the law, and learns from it. It runs before all others.
+// observeRights returns a function that checks a Step against the rightsModel, and learns from it. It runs before all others.
 func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
 	if ref.Kind != pb.Kind_CONVERSATION {
 		return func() {}

@@ -20,7 +20,7 @@ import (
 // done. Then each action that was due must have happened exactly once, and no row may contain
 // a text that nobody may read any more.
 
-// timersModel holds the scheduled actions of a conversation.
+// A timersModel is the oracle's state of a conversation's scheduled and expiring messages.
 type timersModel struct {
 	waiting map[scheduledKey]*pb.ScheduledItem
 	due     []dueMessage // messages that are due, but not yet settled; the oldest first
@@ -84,6 +84,7 @@ type scheduledKey struct {
 	id     uint64
 }
 
+// A dueMessage is a scheduled message that is being sent.
 type dueMessage struct {
 	author string
 	what   *pb.SendRequest
@@ -437,7 +438,7 @@ func (d *driver) settleAndCheck() {
 	d.findDeletedText(now)
 }
 
-// finalSettleAndCheck is like rest, but first corrects the clock and waits until nothing is scheduled any
+// finalSettleAndCheck is like settleAndCheck, but first corrects the clock and waits until nothing is scheduled any
 // more.
 func (d *driver) finalSettleAndCheck() {
 	w := d.w

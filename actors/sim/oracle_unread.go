@@ -217,7 +217,7 @@ func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
 	return ""
 }
 
-// A tenantUser is a user who has changed whether they share their read position.
+// A tenantUser identifies a user across tenants.
 type tenantUser struct {
 	tenant entity.Tenant
 	user   string

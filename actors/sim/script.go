@@ -584,7 +584,7 @@ func sameRows(a, b []entity.Write) bool {
 	return bytes.Equal(rows(a), rows(b))
 }
 
-// commit sets the next stamp in rows and stores them.
+// commit sets the next revision in rows and stores them.
 func (s *Server) commit(writes []entity.Write) {
 	s.revision++
 	for i := range writes {

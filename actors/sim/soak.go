@@ -19,7 +19,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A Soak simulates a small town over many days, on the real host and the real storage. Its
+// A Soak simulates a small community over many days, on the real host and the real storage. Its
 // users send and read messages, join and leave conversations, and connect. It shows which rows
 // a store keeps and which it deletes.
 type Soak struct {
@@ -33,7 +33,7 @@ type Soak struct {
 	StatsDays []int
 }
 
-// A StoreStats describes the content of a store.
+// StoreStats describes the size of a store on one day.
 type StoreStats struct {
 	Day    int
 	Tables map[string]RowStats // by name; the events of logs by class
@@ -72,7 +72,7 @@ func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCoun
 	return all, t.tally, errors.Join(t.world.failure, t.world.db.Close())
 }
 
-// soakUsers are the users of the town.
+// soakUsers are the users of a Soak.
 var soakUsers = []string{"ada", "ben", "cleo", "dora", "emil", "fay", "gus", "hal"}
 
 // A soakRun is a Soak in progress.
@@ -83,7 +83,7 @@ type soakRun struct {
 	tally         map[string]CallCounts
 	conversations []*soakConversation
 	calls         int
-	expiries      map[string]time.Time // of the rows that were there a day ago: see age
+	expiries      map[string]time.Time // of the rows that were there a day ago: see checkRetention
 }
 
 // A soakConversation is a conversation with its recent messages.
@@ -218,7 +218,7 @@ func (t *soakRun) randomContent() *pb.Content {
 	return pb.TextContent(fmt.Sprintf("what is said in call %d", t.calls))
 }
 
-// An soakAction is an action of a user and its probability in percent.
+// A soakAction is an action of a user and its probability in percent.
 type soakAction struct {
 	percent    int
 	do         func(t *soakRun, p *soakConversation, user string, seq uint64) // seq is the seq of a recent message

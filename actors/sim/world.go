@@ -32,14 +32,14 @@ type world struct {
 	core *host.Core
 
 	clocks
-	queues  []*mailbox // boxes with jobs, in the order in which they received their first one
+	queues  []*mailbox // mailboxes with jobs, in the order in which they received their first one
 	queries []func()
 	timers  []*timer
 	group   *host.Group // the group that is being committed; nil if there is none
 	atSync  func()      // called during the fsync of a commit
 
 	consumers []*fakeConsumer
-	lastRun   bool // the node's last life, in which it has all of them
+	lastRun   bool // the node's last run, in which it has all of them
 	erasures  []erasure
 
 	cluster *Cluster // nil: it is a single server; otherwise db and core are those of the last leader
@@ -49,7 +49,7 @@ type world struct {
 	failure error // the first failure; what happens after it does not count
 }
 
-// A mailbox holds the jobs of one box.
+// A mailbox holds the jobs of one activation.
 type mailbox struct {
 	activation *host.Activation
 	jobs       []*host.Job
@@ -130,7 +130,7 @@ func (w *world) start() error {
 	return errors.Join(err, w.onRestart())
 }
 
-// config describes the next life of a node.
+// config describes the next run of a node.
 func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
