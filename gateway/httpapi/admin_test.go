@@ -116,6 +116,7 @@ func operate(t *testing.T, verb, url, body string, headers ...string) (int, stri
 }
 
 func TestAdmin_Actions(t *testing.T) {
+	t.Parallel()
 	url := startInternal(t, &syncBuffer{})
 	for _, c := range []struct {
 		verb, path, body string

@@ -31,6 +31,7 @@ func (fx *fixture) issued(tb testing.TB, method, body string, ago time.Duration)
 // A cached registration is valid for tokens that are not older than the oldest accepted
 // one, until a device of the user is signed out.
 func TestRegistration_IsRepeated(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for n, c := range []struct {
 		ago     time.Duration
@@ -61,6 +62,7 @@ func TestRegistration_IsRepeated(t *testing.T) {
 }
 
 func TestRegistration_RepeatedForNewBirthDate(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	do(t, fx.request(t, "Messages.Send", hello))
 	now := time.Now().Unix()
@@ -79,6 +81,7 @@ func TestRegistration_RepeatedForNewBirthDate(t *testing.T) {
 
 // What a tenant requires can depend on the time.
 func TestRegistration_ExpiresAfterHour(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for want, wait := range []time.Duration{0, 59 * time.Minute, 2 * time.Minute} {
 		fx.mu.Lock()
@@ -94,6 +97,7 @@ func TestRegistration_ExpiresAfterHour(t *testing.T) {
 // If the device is signed out during a call, it gets the result of a command, but not that of a
 // query.
 func TestSignOut_DuringQueryHidesResult(t *testing.T) {
+	t.Parallel()
 	for _, code := range []entity.Code{entity.Unauthorized, entity.Expired} {
 		fx := start(t, nil)
 		out := &refusingSubmitter{fakeNode: fx.node}
@@ -116,6 +120,7 @@ func TestSignOut_DuringQueryHidesResult(t *testing.T) {
 // Somebody who does not meet a requirement can only find out what it is, meet it, and use their
 // rights.
 func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	born := &refusingSubmitter{fakeNode: fx.node}
 	born.refuse.Store(entity.Errorf(entity.Restricted, "say when you were born"))
@@ -137,6 +142,7 @@ func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
 
 // A thief sends requests all the time, and a user has one limit for all devices.
 func TestSignOut_WorksWhenRateLimited(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
@@ -166,6 +172,7 @@ func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 
 // The phone has signed in again, and a thief has its old token.
 func TestRateLimit_RevokedTokenHasOwnBucket(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)

@@ -12,6 +12,7 @@ import (
 
 // Whoever has the address of a calendar must not use up the requests of its owner, who could then not even close it.
 func TestCalendars_ShareSeparateRateLimit(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)

@@ -22,6 +22,7 @@ import (
 const hello = `{"conversation_id":5,"request_id":"r1","content":{"text":{"text":"hello"}}}`
 
 func TestCall_JSON(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != "application/json" {
@@ -43,6 +44,7 @@ func TestCall_JSON(t *testing.T) {
 }
 
 func TestCall_Protobuf(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	req, err := proto.Marshal(&pb.SendRequest{ConversationId: 5, RequestId: "r1"})
 	if err != nil {
@@ -63,6 +65,7 @@ func TestCall_Protobuf(t *testing.T) {
 }
 
 func TestCall_NegotiatesResponseType(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	r := fx.request(t, "Messages.Send", hello)
 	r.Header.Set("Accept", "application/protobuf")
@@ -74,6 +77,7 @@ func TestCall_NegotiatesResponseType(t *testing.T) {
 }
 
 func TestCall_EmptyBody(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	r := fx.request(t, "Messages.History", "")
 	r.Header.Del("Content-Type")
@@ -86,6 +90,7 @@ func TestCall_EmptyBody(t *testing.T) {
 }
 
 func TestCall_MapsCodesToStatuses(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for code := entity.Internal; code <= entity.Unknown; code++ {
 		fx.node.answers(refusing(entity.Errorf(code, "a sentence about %v", code)))
@@ -105,6 +110,7 @@ func TestCall_MapsCodesToStatuses(t *testing.T) {
 }
 
 func TestCall_InvalidHTTP(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	cases := []struct {
 		name   string
@@ -171,6 +177,7 @@ func body(s string) func(*http.Request) {
 }
 
 func TestCall_HidesInternalMethods(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	_, none := do(t, fx.request(t, "Devices.Disconnect", "{}"))
 	_, internal := do(t, fx.request(t, "Devices.Connect", "{}"))
@@ -188,6 +195,7 @@ func TestCall_HidesInternalMethods(t *testing.T) {
 }
 
 func TestCall_IdempotencyKey(t *testing.T) {
+	t.Parallel()
 	const without = `{"conversation_id":5}`
 	cases := []struct {
 		name, method, body, key string
@@ -224,6 +232,7 @@ func TestCall_IdempotencyKey(t *testing.T) {
 }
 
 func TestRegistration_IsCached(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for range 3 {
 		do(t, fx.request(t, "Messages.Send", hello))
@@ -266,6 +275,7 @@ func (s *refusingSubmitter) Submit(c *entity.Call, done func(entity.Result)) {
 }
 
 func TestRegistration_RefusalIsNotCached(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	s := &refusingSubmitter{fakeNode: fx.node}
 	s.refuse.Store(entity.Errorf(entity.Denied, "new devices are not accepted"))
@@ -286,6 +296,7 @@ func TestRegistration_RefusalIsNotCached(t *testing.T) {
 }
 
 func TestCall_TimeoutIsUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	fx := start(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
 	late := make(chan func(entity.Result), 1)
 	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) { late <- done })
@@ -305,6 +316,7 @@ func TestCall_TimeoutIsUnknownOutcome(t *testing.T) {
 }
 
 func TestPanic_FailsOneRequest(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	panics := map[string]func(*entity.Call, func(entity.Result)){
 		"in the submitter": func(*entity.Call, func(entity.Result)) { panic("cannot send hello") },
@@ -335,6 +347,7 @@ func TestPanic_FailsOneRequest(t *testing.T) {
 
 // Code around the handlers may panic too, which would end the process.
 func TestPanic_OutsideHandlerClosesOneConnection(t *testing.T) {
+	t.Parallel()
 	fx := prepare(t, nil)
 	fx.server.notFound = nil // The code that counts and logs requests uses it.
 	for name, serve := range map[string]func(*fasthttp.RequestCtx){
@@ -354,6 +367,7 @@ func TestPanic_OutsideHandlerClosesOneConnection(t *testing.T) {
 }
 
 func TestMetrics_CountRequests(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	do(t, fx.request(t, "Messages.Send", hello))
 	do(t, fx.request(t, "Messages.Send", "{"))
@@ -373,6 +387,7 @@ func TestMetrics_CountRequests(t *testing.T) {
 // A client may close its side of the stream and wait for the response. For the server
 // this looks the same as a client that has disconnected.
 func TestCall_HalfClosedConnectionGetsResponse(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	closed := make(chan struct{})
 	calls := make(chan *entity.Call, 1)

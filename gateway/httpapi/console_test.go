@@ -41,6 +41,7 @@ func (u *consoleUser) opens(link ConsoleLink, fields ...string) *consoleUser {
 }
 
 func TestConsole_LinkSignsInOneLocalBrowser(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	ps := &consoleSessions{now: func() time.Time { return now }}
 	link := func() ConsoleLink {

@@ -48,6 +48,7 @@ func (fx *fixture) export(t *testing.T, user string) *http.Response {
 
 // A client must never take a part of the file for the whole.
 func TestExport_CompletesOrFailsVisibly(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for _, stopped := range []error{nil, errors.New("it was stopped")} {
 		fx.copies.write = func(to io.Writer, _ entity.Caller, _ func() error) error {
@@ -65,6 +66,7 @@ func TestExport_CompletesOrFailsVisibly(t *testing.T) {
 }
 
 func TestExport_LimitsConcurrency(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	end := make(chan struct{})
 	fx.copies.write = func(io.Writer, entity.Caller, func() error) error {
@@ -95,6 +97,7 @@ func TestExport_LimitsConcurrency(t *testing.T) {
 }
 
 func TestExport_NeedsPermission(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.copies.permit = func() error { return entity.Errorf(entity.Conflict, "not yet") }
 	for range 2 { // The first one has ended.
@@ -107,6 +110,7 @@ func TestExport_NeedsPermission(t *testing.T) {
 
 // Whoever holds a stolen phone gets no more of the copy once that phone is signed out.
 func TestExport_EndsOnSignOut(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	out := &refusingSubmitter{fakeNode: fx.node}
 	fx.copies.write = func(_ io.Writer, _ entity.Caller, allowed func() error) error {
@@ -127,6 +131,7 @@ func TestExport_EndsOnSignOut(t *testing.T) {
 }
 
 func TestExport_ReservesSlotPerTenant(t *testing.T) {
+	t.Parallel()
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports) {
@@ -139,6 +144,7 @@ func TestExport_ReservesSlotPerTenant(t *testing.T) {
 
 // Each of them stalls until the server gives up, and begins again at once.
 func TestExport_RepeatsLeaveCapacity(t *testing.T) {
+	t.Parallel()
 	var e exports
 	now := time.Now()
 	for range 2 {
@@ -161,6 +167,7 @@ func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 
 // They read just fast enough for minExportRate, and their copies are large.
 func TestExport_EvictsSlowDownload(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
 		for err == nil && who.User != "ann" {
@@ -203,6 +210,7 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 }
 
 func TestExport_EvictedDownloadStopsNoOther(t *testing.T) {
+	t.Parallel()
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports + 1) {

@@ -67,6 +67,7 @@ func statuses(tb testing.TB, stream string) (all []int) {
 const smuggled = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 
 func TestFraming_PreventsSmuggling(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	const get = "GET / HTTP/1.1\r\nHost: x\r\n"
 	post := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + fx.token(t, "one", "ann", "phone") + "\r\n"
@@ -118,6 +119,7 @@ func TestFraming_PreventsSmuggling(t *testing.T) {
 }
 
 func TestFraming_KeepAlive(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	c := fx.dial(t)
 	answers := bufio.NewReader(c)
@@ -161,6 +163,7 @@ func FuzzHeaderFault(f *testing.F) {
 }
 
 func TestBody_TooLarge(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	large := bytes.Repeat([]byte("x"), 3<<20) // More than the socket's buffers can store.
 	bodies := map[string]io.Reader{
@@ -182,6 +185,7 @@ func TestBody_TooLarge(t *testing.T) {
 }
 
 func TestBody_AtLimit(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	text := strings.Repeat("x", wire.MaxMessageBytes-len(hello)+len("hello"))
 	resp, b := do(t, fx.request(t, "Messages.Send", strings.Replace(hello, "hello", text, 1)))
@@ -191,6 +195,7 @@ func TestBody_AtLimit(t *testing.T) {
 }
 
 func TestBody_OversizeStillGetsResponse(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	c := fx.dial(t)
 	if _, err := fmt.Fprintf(c, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", 2<<20); err != nil {
@@ -207,6 +212,7 @@ func TestBody_OversizeStillGetsResponse(t *testing.T) {
 }
 
 func TestFraming_HeaderTooLarge(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	stream := fx.exchangeRaw(t, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 9<<10)+"\r\n\r\n")
 	if !strings.HasPrefix(stream, "HTTP/1.1 431 ") || !strings.Contains(stream, `"limit":8192`) {
@@ -256,6 +262,7 @@ func (h *presetListener) Accept() (net.Conn, error) {
 }
 
 func TestServer_DisconnectsSlowClients(t *testing.T) {
+	t.Parallel()
 	const head = "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\n"
 	const bearer = head + "Authorization: Bearer TOKEN\r\n"
 	const header, body, idle = 3 * time.Minute, 6 * time.Minute, 9 * time.Minute

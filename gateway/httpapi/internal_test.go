@@ -70,6 +70,7 @@ func ask(tb testing.TB, method, url string) (*http.Response, string) {
 }
 
 func TestInternal_Pages(t *testing.T) {
+	t.Parallel()
 	url := startInternal(t, &syncBuffer{})
 	cases := []struct {
 		method, path string
@@ -99,6 +100,7 @@ func TestInternal_Pages(t *testing.T) {
 }
 
 func TestInternal_ReadyNeedsAllChecks(t *testing.T) {
+	t.Parallel()
 	var full atomic.Bool
 	url := startInternal(t, &syncBuffer{},
 		Check{Name: "serving", Ready: func() error { return nil }},
@@ -130,6 +132,7 @@ func TestInternal_ReadyNeedsAllChecks(t *testing.T) {
 }
 
 func TestInternal_CheckPanics(t *testing.T) {
+	t.Parallel()
 	log := &syncBuffer{}
 	url := startInternal(t, log, Check{Name: "broken", Ready: func() error { panic("secret") }})
 	resp, body := ask(t, "GET", url+"/readyz")

@@ -162,6 +162,7 @@ func TestMemory_IncompleteBodiesShareLimit(t *testing.T) {
 }
 
 func TestBody_SmallWithoutToken(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for _, announced := range []int64{20_000, -1} {
 		r := fx.request(t, "SignIn.Finish", strings.Repeat("x", 20_000))

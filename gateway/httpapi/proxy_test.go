@@ -45,6 +45,7 @@ func trust(t *testing.T, network string) func(*Config) {
 }
 
 func TestProxy_SetsClientAddress(t *testing.T) {
+	t.Parallel()
 	fx := start(t, trust(t, "127.0.0.1"))
 	asked := fx.blockCalls()
 	var open []net.Conn
@@ -73,6 +74,7 @@ func TestProxy_SetsClientAddress(t *testing.T) {
 }
 
 func TestProxy_UntrustedIsIgnored(t *testing.T) {
+	t.Parallel()
 	fx := start(t, trust(t, "192.0.2.0/24"))
 	asked := fx.blockCalls()
 	var done []func(entity.Result)

@@ -12,6 +12,7 @@ import (
 
 // Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.
 func TestPublicPages_RateLimitIsPerNetwork(t *testing.T) {
+	t.Parallel()
 	fx := prepare(t, func(c *Config) { c.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.1/32")} })
 	fx.server.addPublicPages(func() []Site { return []Site{{Tenant: 1}} }, false)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

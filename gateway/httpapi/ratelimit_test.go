@@ -13,6 +13,7 @@ import (
 )
 
 func TestRateLimit_Requests(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
@@ -35,6 +36,7 @@ func TestRateLimit_Requests(t *testing.T) {
 }
 
 func TestRateLimit_UsernameLookups(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	tries := func(method, body string, times int) (heard int) {
 		for range times {
@@ -76,6 +78,7 @@ var full = map[string]func(*Config){
 }
 
 func TestListener_EvictsIdleConnection(t *testing.T) {
+	t.Parallel()
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
 			fx := start(t, change)
@@ -98,6 +101,7 @@ func TestListener_EvictsIdleConnection(t *testing.T) {
 }
 
 func TestListener_KeepsBusyConnection(t *testing.T) {
+	t.Parallel()
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
 			fx := start(t, change)
@@ -124,6 +128,7 @@ func TestListener_KeepsBusyConnection(t *testing.T) {
 }
 
 func TestListener_EvictsIncompleteBody(t *testing.T) {
+	t.Parallel()
 	fx := prepare(t, func(c *Config) { c.MaxConns = 1 })
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -140,6 +145,7 @@ func TestListener_EvictsIncompleteBody(t *testing.T) {
 }
 
 func TestListener_IdleConnectionsDoNotBlockCalls(t *testing.T) {
+	t.Parallel()
 	fx := start(t, func(c *Config) { c.MaxConns, c.MaxConnsPerIP = 40, 5 })
 	flood := func() {
 		for i := range 17 * 10 {
@@ -169,6 +175,7 @@ func TestListener_IdleConnectionsDoNotBlockCalls(t *testing.T) {
 }
 
 func TestConfig_Invalid(t *testing.T) {
+	t.Parallel()
 	if err := DefaultConfig().Validate(); err != nil {
 		t.Errorf("the default: %v", err)
 	}
@@ -198,6 +205,7 @@ func TestConfig_Invalid(t *testing.T) {
 }
 
 func TestRateLimit_SharedWithWebSockets(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
@@ -215,6 +223,7 @@ func TestRateLimit_SharedWithWebSockets(t *testing.T) {
 }
 
 func TestRateLimit_SearchHasOwnBucket(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 1)

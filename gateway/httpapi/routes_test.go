@@ -11,6 +11,7 @@ import (
 )
 
 func TestRoutes_MethodList(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	r, err := http.NewRequest(http.MethodGet, "http://"+fx.addr+"/v1/", nil)
 	if err != nil {
@@ -59,6 +60,7 @@ func TestRoutes_MethodList(t *testing.T) {
 }
 
 func TestRoutes_Index(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
 		r, err := http.NewRequest(method, "http://"+fx.addr+"/", nil)
@@ -76,6 +78,7 @@ func TestRoutes_Index(t *testing.T) {
 }
 
 func TestCORS(t *testing.T) {
+	t.Parallel()
 	const ours = "https://app.example"
 	cases := []struct {
 		name            string
@@ -124,6 +127,7 @@ func TestCORS(t *testing.T) {
 }
 
 func TestAccept(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		accept string
 		in     *mediaType

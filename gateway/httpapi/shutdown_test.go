@@ -113,6 +113,7 @@ func (s *failingListener) Accept() (net.Conn, error) {
 }
 
 func TestListener_SurvivesDescriptorExhaustion(t *testing.T) {
+	t.Parallel()
 	fx := prepare(t, nil)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -128,6 +129,7 @@ func TestListener_SurvivesDescriptorExhaustion(t *testing.T) {
 }
 
 func TestListener_ReturnsFatalError(t *testing.T) {
+	t.Parallel()
 	fx := prepare(t, nil)
 	broken := errors.New("the network is gone")
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -59,6 +59,7 @@ func (fx *fixture) get(t *testing.T, method, path string, fields ...string) (*ht
 }
 
 func TestStatic_CacheHeaders(t *testing.T) {
+	t.Parallel()
 	fx := withPage(t)
 	for path, want := range map[string][2]string{
 		"/":                    {"text/html; charset=utf-8", "no-cache"},
@@ -86,6 +87,7 @@ func TestStatic_CacheHeaders(t *testing.T) {
 }
 
 func TestStatic_Compression(t *testing.T) {
+	t.Parallel()
 	fx := withPage(t)
 	for accept, want := range map[string]string{
 		"gzip, deflate, br":  "br",
@@ -112,6 +114,7 @@ func TestStatic_Compression(t *testing.T) {
 }
 
 func TestStatic_UnknownTypeFails(t *testing.T) {
+	t.Parallel()
 	err := prepare(t, nil).server.addStaticFiles(fstest.MapFS{"notes.doc": {}})
 	if err == nil || !strings.Contains(err.Error(), "notes.doc") {
 		t.Errorf("addFiles = %v, want an error with the name", err)
@@ -119,6 +122,7 @@ func TestStatic_UnknownTypeFails(t *testing.T) {
 }
 
 func TestRedirect(t *testing.T) {
+	t.Parallel()
 	fx := start(t, nil)
 	fx.server.Redirect("/in/code", func() (string, error) { return "/#there", nil })
 	fx.server.Redirect("/in/broken", func() (string, error) { return "", errors.New("no key") })

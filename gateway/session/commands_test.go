@@ -154,6 +154,9 @@ func TestCommands_Misuse(t *testing.T) {
 // A client that sends requests but does not read is closed before its replies fill the
 // memory.
 func TestCommands_UnreadReplies(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	fx := newFixture(t)
 	OutQueueBytes.Set(&fx.policy, 64<<10)
 	fc := fx.open(wire.JSON)

@@ -140,6 +140,9 @@ func (m *modelClient) known() (all []string) {
 // A client is disconnected, is slow, and has an overloaded backend, in any order. It must
 // receive every event of each of its channels once and in order.
 func TestDelivery_RandomOperations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(150) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 0))

@@ -73,6 +73,7 @@ func testContext(t testing.TB) context.Context {
 }
 
 func TestGoClient_SameOnBothTransports(t *testing.T) {
+	t.Parallel()
 	for name, url := range transports {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, rawTCP)
@@ -122,6 +123,7 @@ func TestGoClient_SameOnBothTransports(t *testing.T) {
 }
 
 func TestGoClient_ReportsRefusal(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	for name, url := range transports {
 		if _, err := client.Dial(testContext(t), client.Config{URL: url(fx)}); err == nil || err.Error() != "the server refused the connection: there is no token (code 101)" {
@@ -139,6 +141,7 @@ func TestGoClient_ReportsRefusal(t *testing.T) {
 }
 
 func TestGoClient_RecoversOverTCP(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	refs := []entity.Ref{entity.Conversation(1, 5), entity.Conversation(1, 6)}
 	for _, ref := range refs {
@@ -171,6 +174,7 @@ func TestGoClient_RecoversOverTCP(t *testing.T) {
 }
 
 func TestGoClient_AnswersPings(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, 10*time.Minute)
 	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
@@ -188,6 +192,7 @@ func TestGoClient_AnswersPings(t *testing.T) {
 }
 
 func TestGoClient_ReportsDisconnectReason(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	c := fx.goClient(t, fx.tcp(), "ann", nil)
 	drained := make(chan error, 1)

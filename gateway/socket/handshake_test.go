@@ -60,6 +60,7 @@ func (c *corkedConn) Write(b []byte) (int, error) {
 }
 
 func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = serverTLS(t) })
 	fx.serve()
 	r := fx.bare(fx.server.Addr(HTTP))

@@ -66,6 +66,7 @@ func (r *rawClient) ask(head, body string) (status int, answer string) {
 }
 
 func TestHTTP_SharesAddressWithWebSockets(t *testing.T) {
+	t.Parallel()
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -118,6 +119,7 @@ func TestHTTP_CloseReleasesResources(t *testing.T) {
 }
 
 func TestHTTP_UpgradedConnectionIsCounted(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, withHTTP)
 	r := fx.dial()
 	r.write([]byte("POST"))
@@ -135,6 +137,7 @@ func TestHTTP_UpgradedConnectionIsCounted(t *testing.T) {
 }
 
 func TestHTTP_SlowClientGetsError(t *testing.T) {
+	t.Parallel()
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -186,6 +189,7 @@ func TestListen_ServesOnlyConfiguredProtocols(t *testing.T) {
 }
 
 func TestProxy_SetsHTTPClientAddress(t *testing.T) {
+	t.Parallel()
 	proxies, err := ratelimit.ParseProxies([]string{"127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)
@@ -207,6 +211,7 @@ func TestProxy_SetsHTTPClientAddress(t *testing.T) {
 }
 
 func TestTLS_RequiredForRemoteTokens(t *testing.T) {
+	t.Parallel()
 	away := func(netip.Addr) bool { return false }
 	fx := newFixture(t, withHTTP, rawTCP, func(c *Config) { c.isLocal = away })
 	for _, ask := range []string{"GET /", "POST /v1/Messages.Send"} {

@@ -36,6 +36,7 @@ func sendRequest(payload, text string) []byte {
 // People paste too much text, and programs cut texts in the middle of an emoji. That must
 // fail only the one call, and not end the session.
 func TestInvalidRequest_FailsOneCall(t *testing.T) {
+	t.Parallel()
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			fx := newFixture(t)
@@ -71,6 +72,7 @@ func TestInvalidRequest_FailsOneCall(t *testing.T) {
 }
 
 func TestInvalidRequest_FailsOneCallOverTCP(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	r := fx.welcomeStream("ann", nil)
 	large := &protocol.Command{Id: 2, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: make([]byte, 1000_000)}}

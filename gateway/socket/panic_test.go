@@ -112,6 +112,7 @@ func (fx *fixture) audience(ref entity.Ref) *entity.Audience {
 // If anything between a socket and the backend panics, at most one connection ends, and all
 // counters and locks are correct afterwards.
 func TestPanic_ClosesOneConnection(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, 24*time.Hour)
 	entity.TokenLeeway.Set(&fx.policy, 24*time.Hour)

@@ -71,6 +71,7 @@ func (fx *fixture) tryConnect(handshake []byte) bool {
 }
 
 func TestProxy_SetsClientAddress(t *testing.T) {
+	t.Parallel()
 	for name, comes := range proxyDialers {
 		t.Run(name, func(t *testing.T) {
 			fx := behindProxy(t, "127.0.0.1")
@@ -87,6 +88,7 @@ func TestProxy_SetsClientAddress(t *testing.T) {
 }
 
 func TestProxy_UntrustedIsIgnored(t *testing.T) {
+	t.Parallel()
 	for name, comes := range proxyDialers {
 		t.Run(name, func(t *testing.T) {
 			fx := behindProxy(t, "192.0.2.0/24")
@@ -102,6 +104,7 @@ func TestProxy_UntrustedIsIgnored(t *testing.T) {
 
 // Silent connections behind a proxy are replaced like all others.
 func TestProxy_EvictsIdleConnectionOfSameClient(t *testing.T) {
+	t.Parallel()
 	fx := behindProxy(t, "127.0.0.1")
 	silent := func(client string) *rawClient {
 		r := fx.dial()
@@ -124,6 +127,7 @@ func TestProxy_EvictsIdleConnectionOfSameClient(t *testing.T) {
 }
 
 func TestProxy_HealthChecks(t *testing.T) {
+	t.Parallel()
 	fx := behindProxy(t, "127.0.0.1")
 	local := []byte("\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00")
 	for range 5 { // The proxy itself has no limit.

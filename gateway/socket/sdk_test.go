@@ -123,6 +123,7 @@ func (s *sdkClient) connect(t testing.TB) {
 }
 
 func TestSDK_SendsAndReceives(t *testing.T) {
+	t.Parallel()
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			fx := c.server(t)
@@ -171,6 +172,7 @@ func TestSDK_SendsAndReceives(t *testing.T) {
 }
 
 func TestSDK_Recovers(t *testing.T) {
+	t.Parallel()
 	const messages, cuts = 2000, 4
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
@@ -212,6 +214,7 @@ func TestSDK_Recovers(t *testing.T) {
 }
 
 func TestSDK_ReportsFailedRecovery(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ref := entity.Conversation(1, 5)
 	fx.log(ref, "ann")
@@ -246,6 +249,7 @@ func TestSDK_ReportsFailedRecovery(t *testing.T) {
 }
 
 func TestSDK_InvalidToken(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	s := fx.sdk(centrifuge.NewJsonClient, "json", "")
 	s.connect(t)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestServer_TicksRarelyWithFewConnections(t *testing.T) {
+	t.Parallel()
 	s := newFixture(t).server
 	for connections, want := range map[int64]time.Duration{0: 250 * time.Millisecond, 400: 250 * time.Millisecond, 5000: 50 * time.Millisecond, 100_000: fastTick} {
 		s.open.Add(connections)

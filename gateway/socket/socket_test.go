@@ -15,6 +15,7 @@ import (
 )
 
 func TestWebSocket_Handshake(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.Origins = []string{"https://good.example"} })
 	header := func(h string) string { return request + h + "\r\n\r\n" }
 	for name, c := range map[string]struct {
@@ -47,6 +48,7 @@ func TestWebSocket_Handshake(t *testing.T) {
 }
 
 func TestWebSocket_Framing(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	connect := frame(wire.Text, `{"id":1,"connect":{"token":"ann"}}`)
 	t.Run("frames that come with the handshake are not lost", func(t *testing.T) {
@@ -103,6 +105,7 @@ func TestWebSocket_Framing(t *testing.T) {
 }
 
 func TestWebSocket_BadFrames(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
 	good := fx.welcome("good", "")
@@ -161,6 +164,7 @@ func TestWebSocket_BadFrames(t *testing.T) {
 }
 
 func TestWebSocket_Timeouts(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	silent, upgraded := fx.dial(), fx.upgrade()
 	half := fx.dial()
@@ -177,6 +181,7 @@ func TestWebSocket_Timeouts(t *testing.T) {
 }
 
 func TestWebSocket_SlowReader(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.SendBufferBytes = 8 << 10 })
 	session.OutQueueBytes.Set(&fx.policy, 64<<10)
 	session.PingEvery.Set(&fx.policy, time.Hour)
@@ -208,6 +213,7 @@ func TestWebSocket_SlowReader(t *testing.T) {
 }
 
 func TestLimits_MaxConnections(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.MaxConnections = 2 })
 	fx.welcome("ann", "")
 	b := fx.welcome("bob", "")
@@ -230,6 +236,7 @@ func TestLimits_MaxConnections(t *testing.T) {
 }
 
 func TestConfig(t *testing.T) {
+	t.Parallel()
 	if n, err := capConnections(0, 100); err != nil || n < 1 {
 		t.Errorf("by default %d connections are possible: %v", n, err)
 	}
@@ -294,6 +301,7 @@ func TestServer_Run(t *testing.T) {
 }
 
 func TestWebSocket_Drain(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	var all []*rawClient
 	for i := range 20 {

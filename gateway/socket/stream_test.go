@@ -109,6 +109,7 @@ func (r *rawClient) readDisconnect() uint32 {
 }
 
 func TestStream_Framing(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	t.Run("data may arrive byte by byte", func(t *testing.T) {
 		r := fx.stream()
@@ -160,6 +161,7 @@ func TestStream_Framing(t *testing.T) {
 }
 
 func TestStream_Pings(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, 10*time.Minute)
 	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
@@ -189,6 +191,7 @@ func TestStream_Pings(t *testing.T) {
 }
 
 func TestStream_BadFrames(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, time.Hour)
 	good := fx.welcomeStream("good", nil)
@@ -260,6 +263,7 @@ func TestStream_BadFrames(t *testing.T) {
 }
 
 func TestStream_ClosesAfterDisconnect(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	r := fx.welcomeStream("ann", nil)
 	r.command(pingOf(0))
@@ -275,6 +279,7 @@ func TestStream_ClosesAfterDisconnect(t *testing.T) {
 }
 
 func TestStream_Timeouts(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	silent, half := fx.stream(), fx.stream()
 	half.write(encoded(connectAs("ann"))[:3])
@@ -288,6 +293,7 @@ func TestStream_Timeouts(t *testing.T) {
 }
 
 func TestStream_SlowReader(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP, func(c *Config) { c.SendBufferBytes = 8 << 10 })
 	session.OutQueueBytes.Set(&fx.policy, 64<<10)
 	session.PingEvery.Set(&fx.policy, time.Hour)
@@ -319,6 +325,7 @@ func TestStream_SlowReader(t *testing.T) {
 }
 
 func TestLimits_SharedByTransports(t *testing.T) {
+	t.Parallel()
 	t.Run("in all", func(t *testing.T) {
 		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxConnections = 2 })
 		fx.welcome("ann", "")
@@ -432,6 +439,7 @@ func TestListen_NormalizesAddresses(t *testing.T) {
 }
 
 func TestStream_Drain(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, rawTCP)
 	var all []*rawClient
 	for i := range 20 {

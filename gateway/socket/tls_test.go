@@ -65,6 +65,7 @@ func (p chunkedConn) Write(b []byte) (n int, err error) {
 var versions = map[string]uint16{"1.2": tls.VersionTLS12, "1.3": tls.VersionTLS13}
 
 func TestTLS_AnyChunkSize(t *testing.T) {
+	t.Parallel()
 	for name, version := range versions {
 		for _, most := range []int{1, 7, 1000, 1 << 20} {
 			t.Run(fmt.Sprint(name, " in pieces of ", most), func(t *testing.T) {
@@ -94,6 +95,7 @@ func TestTLS_AnyChunkSize(t *testing.T) {
 
 // An alert that follows a message may arrive in two parts.
 func TestTLS_ReadsMessageBeforePartialAlert(t *testing.T) {
+	t.Parallel()
 	for name, version := range versions {
 		t.Run(name, func(t *testing.T) {
 			fx := withTLS(t)
@@ -121,6 +123,7 @@ func TestTLS_ReadsMessageBeforePartialAlert(t *testing.T) {
 }
 
 func TestTLS_OverTCP(t *testing.T) {
+	t.Parallel()
 	fx := withTLS(t, rawTCP)
 	r := fx.stream()
 	r.write(encoded(connectAs("ann")))
@@ -130,6 +133,7 @@ func TestTLS_OverTCP(t *testing.T) {
 }
 
 func TestTLS_PlaintextClientGetsError(t *testing.T) {
+	t.Parallel()
 	fx := withTLS(t)
 	r := fx.bare(fx.server.Addr(WebSocket))
 	r.write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
@@ -142,6 +146,7 @@ func TestTLS_PlaintextClientGetsError(t *testing.T) {
 // TLS answers some messages without the session. So a client that never reads could make
 // such answers pile up.
 func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
+	t.Parallel()
 	fx := withTLS(t, func(c *Config) { c.Loops = 1 })
 	r := fx.welcome("ann", "")
 	waitFor(t, "the end of a connection that does not read", func() bool {
@@ -164,6 +169,7 @@ func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
 }
 
 func TestHTTP_FullBacklogRefuses(t *testing.T) {
+	t.Parallel()
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -178,6 +184,7 @@ func TestHTTP_FullBacklogRefuses(t *testing.T) {
 }
 
 func TestHTTP_BacklogIsLimitedPerAddress(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, withHTTP, func(c *Config) { c.addressOf, c.MaxPerAddress = ratelimit.AddressOf, 2*maxBacklog })
 	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // Nobody serves HTTP yet.
 	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == maxBacklog && fx.server.Connections() == 0 })

@@ -83,6 +83,7 @@ func TestListen_AllAddressKinds(t *testing.T) {
 }
 
 func TestLimits_PerAddress(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
 	fx.welcome("ann", "")
 	second := fx.welcome("ann", "")
@@ -104,6 +105,7 @@ func TestLimits_PerAddress(t *testing.T) {
 }
 
 func TestLimits_LoopbackIsExempt(t *testing.T) {
+	t.Parallel()
 	for ip, want := range map[string]netip.Prefix{
 		"127.0.0.1": {}, "127.1.2.3": {}, "::1": {},
 		"192.0.2.7": netip.MustParsePrefix("192.0.2.7/32"), "2001:db8::7": netip.MustParsePrefix("2001:db8::/64"),
@@ -115,6 +117,7 @@ func TestLimits_LoopbackIsExempt(t *testing.T) {
 }
 
 func TestUnauthenticated_AreEvicted(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
 	for i := range 4 {
 		fx.welcome(fmt.Sprint("user", i), "") // Authenticated connections do not count.
@@ -153,6 +156,7 @@ func (fx *fixture) flood(to net.Addr, addresses, each int, says []byte) {
 }
 
 func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
+	t.Parallel()
 	limits := map[string]func(*Config){
 		"unauthenticated": func(c *Config) { c.MaxUnauthenticated = 40 },
 		"in all":          func(c *Config) { c.MaxConnections = 40 },
@@ -189,6 +193,7 @@ func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 }
 
 func TestUnauthenticated_ShareMemoryBudget(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
 	long := fmt.Sprintf(`{"id":1,"connect":{"token":"ann","data":{"app":%q}}}`, strings.Repeat("x", maxBytesUnderPressure))
 	known := fx.welcome("known", "")
@@ -223,6 +228,7 @@ func TestUnauthenticated_ShareMemoryBudget(t *testing.T) {
 }
 
 func TestWebSocket_Pings(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
 	t.Run("of pings that arrive together, the last is answered", func(t *testing.T) {

@@ -31,6 +31,7 @@ func (fx *fixture) listed(user string) (unread uint64) {
 }
 
 func TestBadge_MatchesApp(t *testing.T) {
+	t.Parallel()
 	fx, rng := newFixture(t, Config{}, nil), rand.New(rand.NewPCG(1, 2))
 	ids := []uint64{fx.direct("bob"), fx.group("bob"), fx.group("bob"), fx.group("bob")}
 	text := pb.TextContent("hello")
@@ -78,6 +79,7 @@ func TestBadge_MatchesApp(t *testing.T) {
 }
 
 func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
+	t.Parallel()
 	const dialogs = 30
 	fx := newFixture(t, Config{}, nil)
 	for i := range dialogs - 1 {
@@ -93,6 +95,7 @@ func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
 }
 
 func TestBadge_UnusedIsEvicted(t *testing.T) {
+	t.Parallel()
 	var all badgeCache
 	ann, bob := entity.User(1, "ann"), entity.User(1, "bob")
 	hers, _ := all.of(ann)

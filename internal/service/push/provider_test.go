@@ -46,6 +46,7 @@ func shownJSON(id, seq uint64, body string, badge int) string {
 // The formats are those of firebase.google.com/docs/reference/fcm/rest/v1/projects.messages, and of
 // developers.google.com/identity/protocols/oauth2/service-account.
 func TestFCM_RequestFormat(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, true)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
@@ -103,6 +104,7 @@ func TestFCM_RequestFormat(t *testing.T) {
 
 // The format is that of developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
 func TestAPNs_RequestFormat(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, true)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -142,6 +144,7 @@ func TestAPNs_RequestFormat(t *testing.T) {
 }
 
 func TestWebhook_SignedWithTotalBadge(t *testing.T) {
+	t.Parallel()
 	s, secret := newFakeProvider(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
 	fx := newFixture(t, Config{Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
 	id, muted, other := fx.direct("bob"), fx.group("bob"), fx.group("bob")
@@ -169,6 +172,7 @@ func TestWebhook_SignedWithTotalBadge(t *testing.T) {
 }
 
 func TestConfig_Invalid(t *testing.T) {
+	t.Parallel()
 	for want, c := range map[string]Config{
 		"wait is":                  {Wait: maxWait + 1},
 		"contact must":             {Contact: "help@acme.example"},
@@ -184,6 +188,7 @@ func TestConfig_Invalid(t *testing.T) {
 }
 
 func TestTranslations_AreComplete(t *testing.T) {
+	t.Parallel()
 	phrase := regexp.MustCompile(`(?:return|return "",|Message +=) "([A-Z][^"]+)"`)
 	for _, file := range []string{"compose.go", "conversations.go"} {
 		source, err := os.ReadFile("../../../actors/feature/push/" + file)

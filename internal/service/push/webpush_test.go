@@ -78,6 +78,7 @@ func (r *request) want(t testing.TB, kind, body string) *request {
 }
 
 func TestWebPush_MatchesRFC8291(t *testing.T) {
+	t.Parallel()
 	own, err := ecdh.P256().NewPrivateKey(decoded(t, "yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw"))
 	must(t, err)
 	body, err := encrypt(subscription(""), own, decoded(t, "DGv6ra1nlYgDCS1FRnbzlw"), []byte("When I grow up, I want to be a watermelon"), 0)
@@ -90,6 +91,7 @@ func TestWebPush_MatchesRFC8291(t *testing.T) {
 }
 
 func TestWebPush_SendsAndRetracts(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{InsecureEndpoints: true, Contact: "mailto:help@acme.example"}, s.trusted)
 	fx.register("bob", subscription(s.URL+"/to/bob"))
@@ -127,6 +129,7 @@ func TestWebPush_SendsAndRetracts(t *testing.T) {
 }
 
 func TestWebPush_FitsFourKilobytes(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -143,6 +146,7 @@ func TestWebPush_FitsFourKilobytes(t *testing.T) {
 }
 
 func TestWebPush_NeverDialsPrivateAddress(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{}, nil)
 	for i, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]"} {
@@ -157,6 +161,7 @@ func TestWebPush_NeverDialsPrivateAddress(t *testing.T) {
 
 // A transport closes its surplus idle connections only if they speak HTTP/1.1, and users can name any number of hosts.
 func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
@@ -170,6 +175,7 @@ func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
 }
 
 func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
+	t.Parallel()
 	s, still := newFakeProvider(t, true), time.Now()
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)

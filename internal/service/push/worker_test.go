@@ -13,6 +13,7 @@ import (
 )
 
 func TestWorker_MapsResponsesToOutcomes(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	counts := map[string]float64{}
@@ -56,6 +57,7 @@ func TestWorker_MapsResponsesToOutcomes(t *testing.T) {
 }
 
 func TestWorker_RetriesAfterTimeout(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, func(w *Worker) { w.attemptTimeout = time.Millisecond })
 	fx.register("bob", subscription(s.URL))
@@ -67,6 +69,7 @@ func TestWorker_RetriesAfterTimeout(t *testing.T) {
 }
 
 func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
+	t.Parallel()
 	well, hanging := newFakeProvider(t, false), newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	members := []string{"bob"}
@@ -87,6 +90,7 @@ func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 }
 
 func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
+	t.Parallel()
 	w := newFixture(t, Config{}, nil).worker
 	tenant, got := w.byName["acme"], make(chan string, maxUnproven+1)
 	try := func(user, service string) {
@@ -112,6 +116,7 @@ func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 }
 
 func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
+	t.Parallel()
 	w := newFixture(t, Config{}, nil).worker
 	tenant := w.byName["acme"]
 	for range maxUnproven {
@@ -140,6 +145,7 @@ func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 }
 
 func TestPool_EdgeHostsShareOne(t *testing.T) {
+	t.Parallel()
 	keyOf := func(host string) poolKey {
 		return poolKeyOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
 	}
@@ -154,6 +160,7 @@ func TestPool_EdgeHostsShareOne(t *testing.T) {
 }
 
 func TestWorker_CountsAbandonedNotifications(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, Config{}, nil)
 	done := make(chan error, 1)
 	fx.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
@@ -163,6 +170,7 @@ func TestWorker_CountsAbandonedNotifications(t *testing.T) {
 }
 
 func TestWorker_GivesUpOnUnrelatedServer(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -178,6 +186,7 @@ func TestWorker_GivesUpOnUnrelatedServer(t *testing.T) {
 }
 
 func TestPool_DeviceMovesWithItsService(t *testing.T) {
+	t.Parallel()
 	old, other := newFakeProvider(t, false), newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(old.URL))
@@ -197,6 +206,7 @@ func TestPool_DeviceMovesWithItsService(t *testing.T) {
 }
 
 func TestWorker_CoalescesBurst(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -213,6 +223,7 @@ func TestWorker_CoalescesBurst(t *testing.T) {
 }
 
 func TestWorker_RetractsMessageRevokedInFlight(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -226,6 +237,7 @@ func TestWorker_RetractsMessageRevokedInFlight(t *testing.T) {
 }
 
 func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
+	t.Parallel()
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -244,6 +256,7 @@ func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
 }
 
 func TestWorker_DefersRecentMessages(t *testing.T) {
+	t.Parallel()
 	w, now := &Worker{}, time.Now()
 	q := &eventQueue{wait: 3 * time.Hour, events: []event{
 		{seq: 4, sent: true, arrivedAt: now.Add(-3 * time.Hour)}, {seq: 5, arrivedAt: now.Add(-2 * time.Hour)},

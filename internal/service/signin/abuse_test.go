@@ -20,6 +20,7 @@ import (
 )
 
 func TestAbuse_StoreHasNoUsableSecrets(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
@@ -48,6 +49,7 @@ func TestAbuse_StoreHasNoUsableSecrets(t *testing.T) {
 }
 
 func TestAbuse_GuessesAreLimitedWithoutLockout(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.signOut(ann)
@@ -78,6 +80,7 @@ func TestAbuse_GuessesAreLimitedWithoutLockout(t *testing.T) {
 }
 
 func TestAbuse_FloodStopsBeforeWrites(t *testing.T) {
+	t.Parallel()
 	for key, next := range map[string]func(fx *fixture, i int) (*app, string){
 		"codes_per_address":   func(fx *fixture, i int) (*app, string) { return fx.app(), fmt.Sprint(i, annMail) },
 		"mail_codes_per_day":  func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint(i, annMail) },
@@ -85,6 +88,7 @@ func TestAbuse_FloodStopsBeforeWrites(t *testing.T) {
 		"phone_codes_per_day": func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint("+4", i, "000000000") },
 	} {
 		t.Run(key, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, key, 3)
 			for i := range 3 {
 				eve, to := next(fx, i)
@@ -100,6 +104,7 @@ func TestAbuse_FloodStopsBeforeWrites(t *testing.T) {
 }
 
 func TestAbuse_SubnetsShareCodeBudget(t *testing.T) {
+	t.Parallel()
 	eve := newFixture(t, "codes_per_address", 1).app()
 	eve.from = netip.MustParseAddr("2001:db8:1:1::1")
 	eve.code(annNumber)
@@ -110,6 +115,7 @@ func TestAbuse_SubnetsShareCodeBudget(t *testing.T) {
 }
 
 func TestAbuse_UsedCodesDoNotExhaustPrefix(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "codes_per_prefix", 1)
 	for i := range 3 {
 		fx.app().signIn(fmt.Sprint(annNumber, i))
@@ -117,6 +123,7 @@ func TestAbuse_UsedCodesDoNotExhaustPrefix(t *testing.T) {
 }
 
 func TestAbuse_NoAccountEnumeration(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	fx.app().signIn(annMail).do(&pb.SetPasswordRequest{Password: password})
 	fx.advance(day)
@@ -135,6 +142,7 @@ func TestAbuse_NoAccountEnumeration(t *testing.T) {
 }
 
 func TestAbuse_NoAddressSquatting(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	eve := fx.stranger(1).signIn("eve@example.org")
 	eve.refused(&pb.AddCredentialRequest{Proof: wrong(eve.code(annMail))}, entity.Denied)
@@ -144,6 +152,7 @@ func TestAbuse_NoAddressSquatting(t *testing.T) {
 }
 
 func TestRecycledNumber_CannotOpenIdleAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
@@ -163,6 +172,7 @@ func TestRecycledNumber_CannotOpenIdleAccount(t *testing.T) {
 }
 
 func TestRecycledNumber_KnownDeviceOpensIdleAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	before := *ann
@@ -171,6 +181,7 @@ func TestRecycledNumber_KnownDeviceOpensIdleAccount(t *testing.T) {
 }
 
 func TestRecycledNumber_CannotBypassSecondFactor(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn("eve@example.org")
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -185,6 +196,7 @@ func TestRecycledNumber_CannotBypassSecondFactor(t *testing.T) {
 }
 
 func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	refresh := func(id, token string) *pb.RefreshRequest {
 		return &pb.RefreshRequest{RequestId: id, RefreshToken: token}
@@ -212,6 +224,7 @@ func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
 }
 
 func TestAbuse_CannotExhaustOwnersCodes(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "codes_per_prefix", 1)
 	ann, laptop := fx.app().signIn(annNumber), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -232,6 +245,7 @@ func TestAbuse_CannotExhaustOwnersCodes(t *testing.T) {
 }
 
 func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annNumber), fx.app()
 	fx.advance(day)
@@ -263,6 +277,7 @@ func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
 }
 
 func TestAbuse_LongCodesAreLimited(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "codes_per_day", 1)
 	fx.stranger(0).code(annNumber)
 	for i := range 6 {
@@ -274,6 +289,7 @@ func TestAbuse_LongCodesAreLimited(t *testing.T) {
 }
 
 func TestAbuse_LockoutEndsWithinHour(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "code_resend_delay", time.Duration(0))
 	for i := range 11 {
 		fx.stranger(i).signIn(annMail)
@@ -286,6 +302,7 @@ func TestAbuse_LockoutEndsWithinHour(t *testing.T) {
 }
 
 func TestAbuse_KnownDevicesLeaveCapacity(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "code_resend_delay", time.Duration(0))
 	begin := func(device int, known bool) error {
 		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}

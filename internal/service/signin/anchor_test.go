@@ -88,6 +88,7 @@ func (a *app) isOut() {
 }
 
 func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
+	t.Parallel()
 	// The thief has confirmed on the phone. Each returns the device that they keep.
 	home := func(phone *app, to string) *app { return phone.app().signIn(to) }
 	for name, steal := range map[string]func(phone *app) *app{
@@ -190,6 +191,7 @@ func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
 }
 
 func TestAnchor_FormerNumberRemovesLaterPasskey(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annNumber)
 	phone.confirms(annNumber).adds(newNumber)
 	_, passkey := phone.makes(page)
@@ -198,6 +200,7 @@ func TestAnchor_FormerNumberRemovesLaterPasskey(t *testing.T) {
 }
 
 func TestAnchor_ReplacementWarnsAndLogs(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	laptop := fx.app().signIn(annMail)
 	fx.advance(8 * day)
@@ -220,6 +223,7 @@ func TestAnchor_ReplacementWarnsAndLogs(t *testing.T) {
 }
 
 func TestAnchor_NeedsEarlierSecondPassword(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
@@ -240,6 +244,7 @@ func TestAnchor_NeedsEarlierSecondPassword(t *testing.T) {
 }
 
 func TestAnchor_RecoversAfterEachRemoval(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*app) *app{
 		"replaced":                 func(eve *app) *app { return eve.adds(eveMail) },
 		"behind a second password": (*app).locks,
@@ -255,6 +260,7 @@ func TestAnchor_RecoversAfterEachRemoval(t *testing.T) {
 }
 
 func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	eve := phone.confirms(annMail).locks().app().unlocks(annMail)
 	eve.adds(newNumber)
@@ -278,6 +284,7 @@ func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
 }
 
 func TestAnchor_SecondPasswordProtectsAfterWeek(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	eve := fx.stranger(1)
@@ -287,6 +294,7 @@ func TestAnchor_SecondPasswordProtectsAfterWeek(t *testing.T) {
 }
 
 func TestAnchor_CancelsPendingDeletion(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "account_delete_delay", 15*day)
 	phone := fx.app().signIn(annMail)
 	phone.locks().do(&pb.DeleteAccountRequest{UserId: phone.tokens.UserId})
@@ -297,6 +305,7 @@ func TestAnchor_CancelsPendingDeletion(t *testing.T) {
 }
 
 func TestAnchor_CannotUndoInOtherAccount(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	other := fx.app().signIn(annNumber).adds(newNumber)
 	ann.confirms(annMail).adds(newMail)
@@ -311,6 +320,7 @@ func TestAnchor_CannotUndoInOtherAccount(t *testing.T) {
 }
 
 func TestAnchor_IneligibleNames(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(ann *app) string{
 		"a thief's, which the owner has removed": func(ann *app) string {
 			ann.confirms(annNumber).adds(eveMail).advance(day)
@@ -348,6 +358,7 @@ func TestAnchor_IneligibleNames(t *testing.T) {
 }
 
 func TestAnchor_FormerEmailNeedsProof(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).do(&pb.SetPasswordRequest{Password: password})
 	ann.adds(newMail)
@@ -366,6 +377,7 @@ func TestAnchor_FormerEmailNeedsProof(t *testing.T) {
 }
 
 func TestAnchor_SuspensionBarsFormerEmail(t *testing.T) {
+	t.Parallel()
 	fx, eve := settled(t, eveMail)
 	eve.confirms(eveMail).adds(newMail)
 	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})

@@ -27,6 +27,7 @@ import (
 )
 
 func TestCode_SingleUseAndBoundToDevice(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app(), fx.stranger(1)
 	hers, his := ann.code(annMail), eve.code(annMail)
@@ -42,8 +43,10 @@ func TestCode_SingleUseAndBoundToDevice(t *testing.T) {
 }
 
 func TestCode_ConcurrentUseAdmitsOne(t *testing.T) {
+	t.Parallel()
 	for name, perDay := range map[string]int{"short": 5, "long": 1} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, "codes_per_day", perDay)
 			fx.app().signIn(annMail)
 			both, challenges := []*app{fx.app(), fx.app()}, map[*app]string{}
@@ -70,6 +73,7 @@ func TestCode_ConcurrentUseAdmitsOne(t *testing.T) {
 }
 
 func TestSignUp_ConcurrentCreatesOneAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	for i := range 20 {
 		one, other := fx.stranger(i), fx.stranger(i)
@@ -83,6 +87,7 @@ func TestSignUp_ConcurrentCreatesOneAccount(t *testing.T) {
 }
 
 func TestCode_BacksOff(t *testing.T) {
+	t.Parallel()
 	ann := newFixture(t).app()
 	for _, pause := range []time.Duration{time.Minute, 2 * time.Minute, 5 * time.Minute} {
 		ann.code(annMail)
@@ -93,6 +98,7 @@ func TestCode_BacksOff(t *testing.T) {
 }
 
 func TestCode_RejectsInvalidAddress(t *testing.T) {
+	t.Parallel()
 	ann := newFixture(t).app()
 	ann.refused(&pb.SendCodeRequest{To: strings.Repeat("a", 5000) + annMail}, entity.TooLarge)
 	for _, to := range []string{
@@ -105,6 +111,7 @@ func TestCode_RejectsInvalidAddress(t *testing.T) {
 }
 
 func TestPhoneChange_FreesOldAndPublishesNew(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "contact_appears_within", time.Duration(0), "found_by_number", true)
 	ann := fx.app().signIn(annNumber)
 	fx.advance(time.Hour)
@@ -123,6 +130,7 @@ func TestPhoneChange_FreesOldAndPublishesNew(t *testing.T) {
 }
 
 func TestSignUp_AfterErasureCreatesNewAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
@@ -131,11 +139,13 @@ func TestSignUp_AfterErasureCreatesNewAccount(t *testing.T) {
 }
 
 func TestSignUp_CanBeDisabled(t *testing.T) {
+	t.Parallel()
 	ann := newFixture(t, "create_users", false).app()
 	ann.refused(with(ann.code(annMail)), entity.Denied)
 }
 
 func TestCode_PhoneUsesSignedWebhook(t *testing.T) {
+	t.Parallel()
 	fx, secret := newFixture(t), "whsec_"+strings.Repeat("abcd", 8)
 	got := make(chan codeMessage, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -171,6 +181,7 @@ func (fx *fixture) mailServer(talk func(net.Conn)) {
 }
 
 func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
+	t.Parallel()
 	fx, mails := newFixture(t), make(chan string, 3)
 	fx.mailServer(func(c net.Conn) {
 		smtp := textproto.NewConn(c)
@@ -200,7 +211,9 @@ func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
 }
 
 func TestMail_HangingServerBlocksNoOthers(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
+	fx.timeout = requestTimeout
 	var all, connected sync.WaitGroup
 	connected.Add(maxUpstreamRequests)
 	fx.mailServer(func(c net.Conn) {
@@ -219,6 +232,7 @@ func TestMail_HangingServerBlocksNoOthers(t *testing.T) {
 }
 
 func TestMail_LogOmitsAddress(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	fx.mailServer(func(c net.Conn) {
 		fmt.Fprint(c, "220 ready\r\n")
@@ -233,6 +247,7 @@ func TestMail_LogOmitsAddress(t *testing.T) {
 }
 
 func TestMail_RemoteServerNeedsTLS(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	fx.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
 		fmt.Fprint(c, "220 ready\r\n")
@@ -250,6 +265,7 @@ func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 }
 
 func TestMail_NegotiatesAuth(t *testing.T) {
+	t.Parallel()
 	for _, offered := range []string{"PLAIN", "LOGIN"} {
 		if got, _, err := new(smtpAuth).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
 			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)

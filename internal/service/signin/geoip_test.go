@@ -49,6 +49,7 @@ func (a *app) lastSignIn() string {
 }
 
 func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
+	t.Parallel()
 	maps, err := ReadGeoIP([]string{
 		mapFile(t, city("Leeds", "GB", 53.8, -1.55), city("Sheffield", "GB", 53.38, -1.47), city("Sydney", "AU", -33.87, 151.21)),
 		mapFile(t, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(2856)}, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(16509)}, mm.Map{"is_anonymous": mm.Bool(true)}),
@@ -86,6 +87,7 @@ func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
 }
 
 func TestGeoIP_RejectsTruncatedFile(t *testing.T) {
+	t.Parallel()
 	path := mapFile(t, city("Leeds", "GB", 53.8, -1.55))
 	must(t, os.Truncate(path, 100))
 	if _, err := ReadGeoIP([]string{path}); err == nil {
@@ -94,6 +96,7 @@ func TestGeoIP_RejectsTruncatedFile(t *testing.T) {
 }
 
 func TestSIMSwap_WaitsOnKnownNetwork(t *testing.T) {
+	t.Parallel()
 	fx, codes := newFixture(t), make(chan string, 1)
 	var swapped atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

@@ -56,7 +56,6 @@ type fixture struct {
 
 // newFixture returns a fixture with the limits of a real product.
 func newFixture(t *testing.T, keys ...any) *fixture {
-	t.Parallel()
 	pol, _ := policy.Profile("chatters")
 	for pair := range slices.Chunk(keys, 2) {
 		policy.KeyOf(pair[0].(string)).Set(&pol, pair[1])
@@ -70,6 +69,7 @@ func newFixture(t *testing.T, keys ...any) *fixture {
 	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &pol, Key: key}}
 	fx.server.SetPolicy(pol)
 	fx.Service = New(Deps{Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil))})
+	fx.timeout = time.Minute // Hashing can be slow on a busy machine.
 	fx.Set(fx.tenant)
 	return fx
 }

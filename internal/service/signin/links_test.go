@@ -20,6 +20,7 @@ func (a *app) reads(link *pb.ShowLinkRequest) *pb.AddCredentialRequest {
 }
 
 func TestLink_SignsInItsDeviceOnce(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	waits, link := laptop.shows()
@@ -41,6 +42,7 @@ func TestLink_SignsInItsDeviceOnce(t *testing.T) {
 }
 
 func TestLink_NeedsSecondFactor(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -53,6 +55,7 @@ func TestLink_NeedsSecondFactor(t *testing.T) {
 }
 
 func TestLink_AddsNoGuesses(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})

@@ -68,6 +68,7 @@ func (a *app) signs(k passkey) *pb.Proof {
 }
 
 func TestPasskey_BoundToOriginAndOwner(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	_, add := ann.makes("https://evil.example")
@@ -100,6 +101,7 @@ func TestPasskey_BoundToOriginAndOwner(t *testing.T) {
 }
 
 func TestPasskey_RejectsExpensiveKey(t *testing.T) {
+	t.Parallel()
 	eve := newFixture(t).app().signIn(annMail)
 	rsa := func(bits int) map[int]any {
 		return map[int]any{1: 3, 3: -257, -1: bytes.Repeat([]byte{0xff}, bits/8), -2: []byte{1, 0, 1}}

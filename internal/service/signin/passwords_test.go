@@ -17,6 +17,7 @@ import (
 )
 
 func TestPassword_CreatesAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.stranger(1)
 	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "short"}), entity.Invalid)
@@ -35,6 +36,7 @@ func TestPassword_CreatesAccount(t *testing.T) {
 }
 
 func TestPassword_RejectsBreached(t *testing.T) {
+	t.Parallel()
 	fx, hash := newFixture(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
 	list := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/range/"+hash[:5] {
@@ -52,6 +54,7 @@ func TestPassword_RejectsBreached(t *testing.T) {
 }
 
 func TestSecondPassword_RequiredAndRecoverable(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: "the first one"})
@@ -74,6 +77,7 @@ func TestSecondPassword_RequiredAndRecoverable(t *testing.T) {
 }
 
 func TestSecondPassword_ResetWaitsWeekAndCanBeCanceled(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -90,6 +94,7 @@ func TestSecondPassword_ResetWaitsWeekAndCanBeCanceled(t *testing.T) {
 }
 
 func TestSignUp_IsIdempotent(t *testing.T) {
+	t.Parallel()
 	ann := newFixture(t, "password_sign_up", true).app()
 	first := ann.finish(signUp(gardener)).GetTokens()
 	if !ann.finish(signUp(gardener)).Created {
@@ -101,6 +106,7 @@ func TestSignUp_IsIdempotent(t *testing.T) {
 }
 
 func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	fx.stops = "Logins.SignInDevice"
 	fx.app().refused(signUp(gardener), entity.Unknown)
@@ -119,6 +125,7 @@ func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
 }
 
 func TestPassword_HashNeedsTenantPepper(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
@@ -136,6 +143,7 @@ func TestPassword_HashNeedsTenantPepper(t *testing.T) {
 }
 
 func TestPassword_FreeUsernameIsNotANumber(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "relaxed_usernames", true)
 	ann, laptop := fx.app(), fx.app()
 	ann.refused(signUp(&pb.Proof{Name: "13800138000", Answer: password}), entity.Invalid)
@@ -145,6 +153,7 @@ func TestPassword_FreeUsernameIsNotANumber(t *testing.T) {
 }
 
 func TestPassword_FloodBlocksNoOthers(t *testing.T) {
+	t.Parallel()
 	h := newHashPool()
 	from := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, byte(n), 0, 1}) }
 	h.cores = make(chan struct{}, 1000) // So that all who get a place show it at once.
@@ -169,6 +178,7 @@ func TestPassword_FloodBlocksNoOthers(t *testing.T) {
 }
 
 func TestPassword_RejectsWeak(t *testing.T) {
+	t.Parallel()
 	ann := newFixture(t, "password_sign_up", true).app()
 	ann.refused(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: "Ann_of_the_garden"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: password}))

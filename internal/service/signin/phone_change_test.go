@@ -24,6 +24,7 @@ func (a *app) hasNumber(want string) {
 }
 
 func TestPhoneChange_NeedsBothCodesAndSecondFactor(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -44,6 +45,7 @@ func TestPhoneChange_NeedsBothCodesAndSecondFactor(t *testing.T) {
 }
 
 func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
+	t.Parallel()
 	for name, stop := range map[string]func(ann, laptop *app){
 		"":                               nil,
 		"unless another device says no":  func(_, laptop *app) { laptop.do(&pb.StopNewNumberRequest{}) },
@@ -59,6 +61,7 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 		"unless another account gets it": func(ann, _ *app) { ann.app().signIn(newNumber) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t)
 			laptop, ann := fx.app().signIn(annNumber), fx.app().signIn(annNumber)
 			fx.advance(time.Hour)
@@ -82,6 +85,7 @@ func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 }
 
 func TestPhoneChange_LostNumberKeepsOtherChecks(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn(annNumber)
 	fx.advance(time.Hour)

@@ -54,6 +54,7 @@ func (a *app) returns(provider string, except map[string]any) *pb.Proof {
 }
 
 func TestProvider_LinksBySubjectNotEmail(t *testing.T) {
+	t.Parallel()
 	fx, good := newFixture(t), fakeProvider(t)
 	fx.configure(Config{Providers: map[string]Provider{"good": good, "evil": fakeProvider(t)}})
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1)

@@ -24,6 +24,7 @@ func (a *app) warnedOf(other *app, want bool) {
 }
 
 func TestReminder_BorrowedPhoneCannotDismiss(t *testing.T) {
+	t.Parallel()
 	for name, steal := range map[string]func(phone *app) (eve, owner *app){
 		"by a link": func(phone *app) (*app, *app) { return phone.links(), phone },
 		"by a code": func(phone *app) (*app, *app) { return phone.stranger(1).signIn(annMail), phone },
@@ -40,6 +41,7 @@ func TestReminder_BorrowedPhoneCannotDismiss(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t)
 			eve, ann := steal(fx.app().signIn(annMail))
 			ann.accepts(eve)
@@ -58,6 +60,7 @@ func TestReminder_BorrowedPhoneCannotDismiss(t *testing.T) {
 }
 
 func TestReminder_SurvivesAttackerSignOut(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	ann.accepts(eve)
@@ -67,6 +70,7 @@ func TestReminder_SurvivesAttackerSignOut(t *testing.T) {
 }
 
 func TestReminder_AnsweredOnceForAllDevices(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	laptop := ann.links()

@@ -78,6 +78,7 @@ type Service struct {
 	Deps
 	hashPool *hashPool
 	budgets  budgets
+	timeout  time.Duration // requestTimeout, except in tests
 
 	mu      sync.RWMutex // guards tenants
 	tenants map[entity.Tenant]*tenant
@@ -93,7 +94,7 @@ type tenant struct {
 
 // New returns a Service without tenants.
 func New(deps Deps) *Service {
-	return &Service{Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), tenants: map[entity.Tenant]*tenant{}}
+	return &Service{Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), timeout: requestTimeout, tenants: map[entity.Tenant]*tenant{}}
 }
 
 // Set adds a tenant, or changes its settings.
@@ -123,7 +124,7 @@ type request struct {
 
 // Answer implements httpapi.Handler.
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
 	rq := &request{Service: s, RequestInfo: from, ctx: ctx}
 	if ways, ok := req.(*pb.SignInMethodsRequest); ok {
@@ -320,7 +321,7 @@ func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) 
 	default:
 		return notSentError{silent}
 	}
-	ctx, cancel := context.WithTimeout(rq.ctx, requestTimeout*3/4) // The rest is for what follows.
+	ctx, cancel := context.WithTimeout(rq.ctx, rq.timeout*3/4) // The rest is for what follows.
 	defer cancel()
 	err := do(ctx)
 	if err == nil || entity.Public(err).Code != entity.Internal {

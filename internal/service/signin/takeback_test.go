@@ -24,6 +24,7 @@ func (fx *fixture) decoy(to string) *app {
 }
 
 func TestTakeBack_SurvivesDecoyAccount(t *testing.T) {
+	t.Parallel()
 	for name, last := range map[string]func(phone *app){
 		"replaced again":    func(phone *app) { phone.adds(eveMail) },
 		"a second password": func(phone *app) { phone.locks() },
@@ -46,6 +47,7 @@ func TestTakeBack_SurvivesDecoyAccount(t *testing.T) {
 }
 
 func TestTakeBack_UsesCallersAccount(t *testing.T) {
+	t.Parallel()
 	fx, earlier := settled(t, annMail)
 	earlier.confirms(annMail).adds(newMail)
 	ann := fx.decoy(annMail)
@@ -55,6 +57,7 @@ func TestTakeBack_UsesCallersAccount(t *testing.T) {
 }
 
 func TestTakeBack_ServerKeyEndsOption(t *testing.T) {
+	t.Parallel()
 	for name, rescue := range map[string]proto.Message{
 		"adds":    &pb.StoreCredentialRequest{Proved: challenge(&pb.Credential{Method: pb.Credential_PASSWORD, Name: "new"})},
 		"removes": &pb.RemoveCredentialRequest{Id: 1},
@@ -70,6 +73,7 @@ func TestTakeBack_ServerKeyEndsOption(t *testing.T) {
 }
 
 func TestTakeBack_AttackerOptionExpiresFirst(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(eveMail).advance(5 * time.Minute)
 	phone.adds(annMail).advance(7*day - 2*time.Minute)
@@ -78,6 +82,7 @@ func TestTakeBack_AttackerOptionExpiresFirst(t *testing.T) {
 }
 
 func TestTakeBack_ByRemovedProvider(t *testing.T) {
+	t.Parallel()
 	fx, _ := settled(t, annNumber)
 	fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
 	phone, ann := fx.app(), fx.app()
@@ -91,6 +96,7 @@ func TestTakeBack_ByRemovedProvider(t *testing.T) {
 }
 
 func TestTakeBack_OffersEachFormerAccount(t *testing.T) {
+	t.Parallel()
 	fx, first := settled(t, annMail)
 	first.confirms(annMail).adds(newMail)
 	second, ann := fx.decoy(annMail), fx.app()
@@ -116,6 +122,7 @@ func (a *app) confirmsWithPassword() *app {
 }
 
 func TestTakeBack_SurvivesStolenPassword(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -130,6 +137,7 @@ func (a *app) stops(to string) *pb.StopReclaimRequest {
 }
 
 func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
+	t.Parallel()
 	for name, ends := range map[string]func(ann *app){
 		"with a code":       func(ann *app) { ann.confirms(annMail).removes(pb.Credential_PHONE); ann.do(allOthers()) },
 		"with the password": func(ann *app) { ann.confirmsWithPassword().removes(pb.Credential_PHONE); ann.do(allOthers()) },
@@ -156,6 +164,7 @@ func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
 }
 
 func TestTakeBack_StolenPhoneCannotDelay(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
 	fx.advance(8 * day)
@@ -187,6 +196,7 @@ func TestTakeBack_StolenPhoneCannotDelay(t *testing.T) {
 }
 
 func TestTakeBack_RepeatKeepsDeadline(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	first := fx.stranger(1).takesBack(annMail)
 	fx.advance(20 * time.Hour)
@@ -200,6 +210,7 @@ func TestTakeBack_RepeatKeepsDeadline(t *testing.T) {
 }
 
 func TestTakeBack_OwnerCanCancel(t *testing.T) {
+	t.Parallel()
 	for name, owner := range map[string]func(phone *app) *app{
 		"on their phone":         func(phone *app) *app { return phone },
 		"on a device that waits": func(phone *app) *app { return phone.stranger(2).signIn(annMail) },
@@ -220,6 +231,7 @@ func TestTakeBack_OwnerCanCancel(t *testing.T) {
 }
 
 func TestTakeBack_ServerKeyCanCancel(t *testing.T) {
+	t.Parallel()
 	for name, req := range map[string]proto.Message{
 		"by itself":                     &pb.StopReclaimRequest{},
 		"with an address that is there": &pb.AddCredentialRequest{Verified: annMail},
@@ -236,6 +248,7 @@ func TestTakeBack_ServerKeyCanCancel(t *testing.T) {
 }
 
 func TestTakeBack_PendingStillAllowsDisown(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	eve := fx.app().signIn(annMail).adds(newNumber)
 	fx.stranger(1).takesBack(annMail)
@@ -244,6 +257,7 @@ func TestTakeBack_PendingStillAllowsDisown(t *testing.T) {
 }
 
 func TestAnchor_FallsBackToPassword(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	phone, ann := fx.app(), fx.stranger(1)
 	phone.finish(signUp(gardener))
@@ -257,6 +271,7 @@ func TestAnchor_FallsBackToPassword(t *testing.T) {
 }
 
 func TestAnchor_NewPasswordDoesNotPromoteAttacker(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -266,6 +281,7 @@ func TestAnchor_NewPasswordDoesNotPromoteAttacker(t *testing.T) {
 }
 
 func TestTakeBack_RejectsUsedCode(t *testing.T) {
+	t.Parallel()
 	fx, _ := settled(t, annMail)
 	ann := fx.app()
 	proof := ann.code(annMail)
@@ -275,6 +291,7 @@ func TestTakeBack_RejectsUsedCode(t *testing.T) {
 
 // The server sees the same as when a thief has kept the phone, and the owner comes on a new one.
 func TestAnchor_CompromisedWinsWithoutSecondPassword(t *testing.T) {
+	t.Parallel()
 	for _, guarded := range []bool{false, true} {
 		t.Run(fmt.Sprint(guarded), func(t *testing.T) {
 			fx, ann := settled(t, annMail)
@@ -289,6 +306,7 @@ func TestAnchor_CompromisedWinsWithoutSecondPassword(t *testing.T) {
 }
 
 func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
+	t.Parallel()
 	for _, used := range []bool{true, false} {
 		t.Run(fmt.Sprint(used), func(t *testing.T) {
 			fx, ann := settled(t, annNumber)
@@ -308,6 +326,7 @@ func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
 }
 
 func TestAnchor_RecoversAfterMoveToOtherAccount(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).adds(eveMail)
 	fx.advance(5 * day)
@@ -319,6 +338,7 @@ func TestAnchor_RecoversAfterMoveToOtherAccount(t *testing.T) {
 }
 
 func TestTakeBack_StolenPhoneCannotExhaustGuesses(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).locks().advance(8 * day)
 	eve := fx.app()
@@ -336,11 +356,13 @@ func TestTakeBack_StolenPhoneCannotExhaustGuesses(t *testing.T) {
 }
 
 func TestTakeBack_CancelLeavesTimeToChangePassword(t *testing.T) {
+	t.Parallel()
 	for name, stop := range map[string]proto.Message{
 		"stopped":    &pb.StopReclaimRequest{Proof: &pb.Proof{Answer: password}},
 		"taken back": &pb.FinishSignInRequest{Proof: gardener, Reclaim: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, "password_sign_up", true)
 			ann, eve, again := fx.app(), fx.stranger(1), &pb.FinishSignInRequest{Proof: gardener, Reclaim: true}
 			ann.finish(signUp(gardener))
@@ -354,6 +376,7 @@ func TestTakeBack_CancelLeavesTimeToChangePassword(t *testing.T) {
 }
 
 func TestSecondPassword_ProtectsDespiteLaterChanges(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(6 * day)
 	ann.confirmsWithPassword().adds(newMail).advance(day)
@@ -361,6 +384,7 @@ func TestSecondPassword_ProtectsDespiteLaterChanges(t *testing.T) {
 }
 
 func TestTakeBack_PendingRestoresOnlyAnchor(t *testing.T) {
+	t.Parallel()
 	for _, stopped := range []bool{true, false} {
 		t.Run(fmt.Sprint(stopped), func(t *testing.T) {
 			fx, ann := settled(t, annMail)
@@ -378,6 +402,7 @@ func TestTakeBack_PendingRestoresOnlyAnchor(t *testing.T) {
 }
 
 func TestAnchor_CodeCannotDisplaceSuccessor(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newMail).adds(annNumber).advance(7*day - time.Hour)
 	phone.confirms(newMail).refused(&pb.AddCredentialRequest{Proof: phone.code(eveMail)}, entity.Conflict)
@@ -387,6 +412,7 @@ func TestAnchor_CodeCannotDisplaceSuccessor(t *testing.T) {
 }
 
 func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, change := fx.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
 	ann.finish(signUp(gardener))
@@ -401,6 +427,7 @@ func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
 }
 
 func TestAnchor_NumberQualifiesAfterWait(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
 	if fx.advance(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
@@ -409,6 +436,7 @@ func TestAnchor_NumberQualifiesAfterWait(t *testing.T) {
 }
 
 func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
 	scheduled := func(text string) proto.Message {
@@ -430,6 +458,7 @@ func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 }
 
 func TestDisown_KeepsAnchor(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann, changed := fx.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
 	ann.finish(signUp(gardener))
@@ -444,6 +473,7 @@ func TestDisown_KeepsAnchor(t *testing.T) {
 }
 
 func TestTakeBack_ResetDoesNotRemoveNumber(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annNumber)
 	eve := phone.confirms(annNumber).adds(eveMail).locks().stranger(2)
 	eve.do(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket})
@@ -454,6 +484,7 @@ func TestTakeBack_ResetDoesNotRemoveNumber(t *testing.T) {
 }
 
 func TestDisown_KeepsAnchorSuccessor(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	laptop := fx.app().signIn(annMail).adds(newMail)
 	fx.advance(2 * day)
@@ -463,6 +494,7 @@ func TestDisown_KeepsAnchorSuccessor(t *testing.T) {
 }
 
 func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -478,6 +510,7 @@ func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
 }
 
 func TestAnchor_SuccessorCannotBeReportedLost(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(annNumber).removes(pb.Credential_MAIL)
 	phone.locks().advance(time.Hour)
@@ -489,6 +522,7 @@ func TestAnchor_SuccessorCannotBeReportedLost(t *testing.T) {
 }
 
 func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_resend_delay", time.Duration(0))
 	fx.app().signIn(annNumber).locks()
 	fx.app().signIn(newNumber).locks()
@@ -509,6 +543,7 @@ func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
 
 // A service that answers too late may have sent the code, and charges for it.
 func TestCodeReserve_LimitsFailures(t *testing.T) {
+	t.Parallel()
 	const numbers, reserve = 5, 10
 	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_resend_delay", time.Duration(0))
 	his := func(i int) string { return fmt.Sprint("+44770090077", i%numbers) }
@@ -534,12 +569,14 @@ func TestCodeReserve_LimitsFailures(t *testing.T) {
 }
 
 func TestAnchor_SuccessorGetsFullWeek(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newMail).locks().advance(13 * day)
 	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
 func TestDisown_RemovesPasskeyWhenPasswordIsAnchor(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -551,6 +588,7 @@ func TestDisown_RemovesPasskeyWhenPasswordIsAnchor(t *testing.T) {
 }
 
 func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
+	t.Parallel()
 	for name, steal := range map[string]func(*app){
 		"replaced": func(phone *app) { phone.adds(eveMail).removes(pb.Credential_PHONE) },
 		"locked":   func(phone *app) { phone.locks() },
@@ -560,6 +598,7 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_resend_delay", time.Duration(0))
 			phone, own := fx.app().signIn(annNumber), fx.stranger(4).signIn(annNumber+"3")
 			steal(phone)
@@ -572,6 +611,7 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 }
 
 func TestDisown_DoesNotStrengthenCode(t *testing.T) {
+	t.Parallel()
 	fx, phone := settled(t, annNumber)
 	laptop := fx.app().signIn(annNumber)
 	_, passkey := laptop.makes(page)

@@ -30,9 +30,14 @@ type entityTakeover struct {
 }
 
 func TestTakeover_NoMethodBypassesAnchor(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	const shards = 4
 	for first := range shards {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t)
 			for seed := first; seed < 5**games; seed += shards {
 				fx.heard, fx.calls = nil, nil

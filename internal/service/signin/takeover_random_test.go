@@ -34,9 +34,14 @@ type takeover struct {
 }
 
 func TestTakeover_RandomAttacksFail(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	t.Parallel()
 	const shards = 4
 	for first := range shards {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, "codes_per_day", 100, "code_resend_delay", time.Duration(0), "codes_per_address", 1000, "sign_in_requests_per_minute", 1000)
 			fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
 			for seed := first; seed < *games; seed += shards {

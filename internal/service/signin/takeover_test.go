@@ -22,6 +22,7 @@ func signUp(p *pb.Proof) *pb.FinishSignInRequest {
 }
 
 func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "max_devices", 4)
 	ann, eve := fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
@@ -52,6 +53,7 @@ func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
 }
 
 func TestTakeover_OnlyOwnerDismissesWarning(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve, other := fx.app().signIn(annMail), fx.stranger(1).signIn(annMail), fx.stranger(1)
 	fx.advance(day)
@@ -73,6 +75,7 @@ func TestTakeover_OnlyOwnerDismissesWarning(t *testing.T) {
 }
 
 func TestTakeover_AccessTokenCannotPersistOrDelete(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 	fx.advance(time.Hour)
@@ -84,6 +87,7 @@ func TestTakeover_AccessTokenCannotPersistOrDelete(t *testing.T) {
 }
 
 func TestTakeover_WaitAppliesWithoutKnownDevices(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "device_ttl", 30*day)
 	fx.app().signIn(annMail)
 	fx.advance(40 * day)
@@ -91,6 +95,7 @@ func TestTakeover_WaitAppliesWithoutKnownDevices(t *testing.T) {
 }
 
 func TestSignUp_StaleOrFailedClaimsNoUsername(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.stranger(1)
 	eve.is.Model = strings.Repeat("m", 200)
@@ -101,6 +106,7 @@ func TestSignUp_StaleOrFailedClaimsNoUsername(t *testing.T) {
 }
 
 func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, bot := fx.app().signIn(annNumber), fx.app().signIn(annNumber+"1")
 	for week := range 30 {
@@ -114,6 +120,7 @@ func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
 }
 
 func TestRefresh_RateLimitDoesNotHideReuse(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "refreshes_per_minute", 1)
 	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 	eve.is = ann.is
@@ -124,6 +131,7 @@ func TestRefresh_RateLimitDoesNotHideReuse(t *testing.T) {
 }
 
 func TestSecurityLog_PagesHaveEachEntryOnce(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app()
 	for range 5 {
@@ -141,6 +149,7 @@ func TestSecurityLog_PagesHaveEachEntryOnce(t *testing.T) {
 }
 
 func TestTakeover_StolenPhoneCannotRename(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -151,6 +160,7 @@ func TestTakeover_StolenPhoneCannotRename(t *testing.T) {
 }
 
 func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, neighbor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
 	waits, link := linked.shows()
@@ -169,6 +179,7 @@ func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 }
 
 func TestTakeover_FirstSignInIsSuspectIfDeviceExists(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	rq, shop := &request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
 	_, err := call[proto.Message](rq, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
@@ -179,6 +190,7 @@ func TestTakeover_FirstSignInIsSuspectIfDeviceExists(t *testing.T) {
 }
 
 func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -191,12 +203,14 @@ func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
 }
 
 func TestDevice_DescriptionIsOneLine(t *testing.T) {
+	t.Parallel()
 	eve := newFixture(t).app()
 	eve.is.Model = "In the same network\n\n\n"
 	eve.refused(&pb.SendCodeRequest{To: annMail}, entity.Invalid)
 }
 
 func TestPassword_ChangeCancelsPendingSignIns(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	ann, neighbor, eve := fx.app(), fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
@@ -225,6 +239,7 @@ func (a *app) disowns(other *app) {
 }
 
 func TestDisown_RemovesLinkedDevices(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	between := eve.links()
@@ -237,6 +252,7 @@ func TestDisown_RemovesLinkedDevices(t *testing.T) {
 }
 
 func TestDisown_RemovesAddedCredentials(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	laptop.do(&pb.AddCredentialRequest{Proof: laptop.code(annNumber)})
@@ -261,6 +277,7 @@ func TestDisown_RemovesAddedCredentials(t *testing.T) {
 }
 
 func TestDisown_GivesStolenPhoneNothing(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
 	found, ann := fx.app(), fx.app()
 	found.finish(signUp(gardener))
@@ -274,8 +291,10 @@ func TestDisown_GivesStolenPhoneNothing(t *testing.T) {
 }
 
 func TestPendingDevice_EvictsNoOther(t *testing.T) {
+	t.Parallel()
 	for _, limit := range []string{"max_devices", "max_devices_per_platform"} {
 		t.Run(limit, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, limit, 1, "codes_per_day", 20)
 			android := func(a *app) *app {
 				a.is.Os = "Android 16"
@@ -303,6 +322,7 @@ func TestPendingDevice_EvictsNoOther(t *testing.T) {
 }
 
 func TestSuspension_OutlastsAccount(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	eve, spare := fx.app().signIn(annMail), fx.app().signIn("spare@example.org")
 	eve.do(&pb.AddCredentialRequest{Proof: eve.code(annNumber)})
@@ -321,6 +341,7 @@ func TestSuspension_OutlastsAccount(t *testing.T) {
 }
 
 func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	eve, again := fx.app().signIn(annMail), fx.app()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
@@ -338,6 +359,7 @@ func (fx *fixture) moderate(req proto.Message) {
 }
 
 func TestSuspension_BarsRemovedNumber(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	eve, again := fx.app().signIn(annNumber), fx.app()
 	eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -349,6 +371,7 @@ func TestSuspension_BarsRemovedNumber(t *testing.T) {
 }
 
 func TestSignUp_BarsUnderageNumber(t *testing.T) {
+	t.Parallel()
 	for name, leave := range map[string]func(kim *app){
 		"erased": func(kim *app) {
 			kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
@@ -361,6 +384,7 @@ func TestSignUp_BarsUnderageNumber(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			fx := newFixture(t, "ask_age", true, "min_age", 13, "age_reports_to_freeze", 1)
 			kim, again := fx.app().signIn(annNumber), fx.app()
 			kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
@@ -374,6 +398,7 @@ func TestSignUp_BarsUnderageNumber(t *testing.T) {
 }
 
 func TestPendingDevice_CannotExport(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.ExportRequest{})
@@ -389,6 +414,7 @@ func TestPendingDevice_CannotExport(t *testing.T) {
 }
 
 func TestDisown_RemovedDevicesWaitAgain(t *testing.T) {
+	t.Parallel()
 	fx, ann := settled(t, annMail)
 	first, second := fx.stranger(1).signIn(annMail), fx.stranger(2).signIn(annMail)
 	ann.disowns(first)
@@ -398,6 +424,7 @@ func TestDisown_RemovedDevicesWaitAgain(t *testing.T) {
 }
 
 func TestPendingDevice_CannotReadCalendarURL(t *testing.T) {
+	t.Parallel()
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.OpenCalendarRequest{})

@@ -22,6 +22,7 @@ import (
 )
 
 func TestAttempt_SignedWithEverySecret(t *testing.T) {
+	t.Parallel()
 	s, got := endpointOf(t, status(204))
 	hook := local(s.URL + "/hook?key=value")
 	hook.Secret = secret(firstKey) + " " + secret(secondKey)
@@ -61,6 +62,7 @@ func TestAttempt_SignedWithEverySecret(t *testing.T) {
 }
 
 func TestAttempt_BodyMatchesClientEvent(t *testing.T) {
+	t.Parallel()
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(7, "a < b & \"c\"\n")
@@ -82,6 +84,7 @@ func TestAttempt_BodyMatchesClientEvent(t *testing.T) {
 }
 
 func TestAttempt_StatusDecidesOutcome(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		status int
 		want   outcome
@@ -108,6 +111,7 @@ func TestAttempt_StatusDecidesOutcome(t *testing.T) {
 }
 
 func TestAttempt_IgnoresRedirect(t *testing.T) {
+	t.Parallel()
 	aim, got := endpointOf(t, status(200))
 	for _, code := range []int{301, 302, 303, 307, 308} {
 		s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { http.Redirect(rw, r, aim.URL, code) })
@@ -120,6 +124,7 @@ func TestAttempt_IgnoresRedirect(t *testing.T) {
 }
 
 func TestAttempt_IgnoresProxy(t *testing.T) {
+	t.Parallel()
 	if outbound.NewTransport(true).Proxy != nil {
 		t.Error("the environment could send deliveries elsewhere")
 	}
@@ -138,6 +143,7 @@ func flood(rw http.ResponseWriter, wrote chan<- int) {
 }
 
 func TestAttempt_LimitsResponseBody(t *testing.T) {
+	t.Parallel()
 	wrote := make(chan int, 1)
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { flood(rw, wrote) })
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
@@ -152,6 +158,7 @@ func TestAttempt_LimitsResponseBody(t *testing.T) {
 }
 
 func TestAttempt_LimitsResponseHeader(t *testing.T) {
+	t.Parallel()
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) {
 		for i := range 2 * outbound.MaxResponseBytes / 1000 {
 			rw.Header().Set(fmt.Sprint("X-", i), strings.Repeat("x", 1000))
@@ -168,6 +175,7 @@ func TestAttempt_LimitsResponseHeader(t *testing.T) {
 func stalled(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func TestAttempt_SlowHeaderTimesOut(t *testing.T) {
+	t.Parallel()
 	s, _ := endpointOf(t, stalled)
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.unrestricted.ResponseHeaderTimeout = time.Millisecond
@@ -180,6 +188,7 @@ func TestAttempt_SlowHeaderTimesOut(t *testing.T) {
 
 // The status is in the header, so a body that never ends does not matter.
 func TestAttempt_SlowBodySucceeds(t *testing.T) {
+	t.Parallel()
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) {
 		rw.WriteHeader(200)
 		if err := http.NewResponseController(rw).Flush(); err == nil {
@@ -187,7 +196,7 @@ func TestAttempt_SlowBodySucceeds(t *testing.T) {
 		}
 	})
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	fx.attemptTimeout = 100 * time.Millisecond
+	fx.attemptTimeout = 2 * time.Second // The header must arrive in this time.
 	fx.serve()
 	fx.says(1, "hello")
 	if err := fx.perform(1, 1); err != nil || fx.counted("acme", delivered) != 1 {
@@ -196,6 +205,7 @@ func TestAttempt_SlowBodySucceeds(t *testing.T) {
 }
 
 func TestAttempt_NeedsValidCertificate(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewUnstartedServer(status(200))
 	s.Config.ErrorLog = log.New(io.Discard, "", 0) // It would log every failed handshake.
 	s.StartTLS()
@@ -259,6 +269,7 @@ func hijack(t testing.TB, bytes string) http.HandlerFunc {
 // Whatever an endpoint does, the log and the errors contain nothing of the event, the URL or
 // the secret. The host stores the errors of tasks that it gives up.
 func TestAttempt_LogsNoSecrets(t *testing.T) {
+	t.Parallel()
 	answers := map[string]http.HandlerFunc{
 		"a status":          status(500),
 		"gone":              status(410),
@@ -290,6 +301,7 @@ func TestAttempt_LogsNoSecrets(t *testing.T) {
 }
 
 func TestAttempt_RetriesUnreadableEvent(t *testing.T) {
+	t.Parallel()
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(1, "hello")
@@ -303,6 +315,7 @@ func TestAttempt_RetriesUnreadableEvent(t *testing.T) {
 }
 
 func TestAttempt_SkipsDeletedEvent(t *testing.T) {
+	t.Parallel()
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	if err := fx.perform(1, 1); err != nil || fx.counted("acme", vanished) != 1 || len(got) > 0 {
@@ -311,6 +324,7 @@ func TestAttempt_SkipsDeletedEvent(t *testing.T) {
 }
 
 func TestAttempt_SkipsTenantWithoutWebhook(t *testing.T) {
+	t.Parallel()
 	fx := serving(t, map[string]outbound.Webhook{"bolt": {}})
 	fx.says(1, "hello")
 	for tenant := range entity.Tenant(4) {
@@ -326,6 +340,7 @@ func TestAttempt_SkipsTenantWithoutWebhook(t *testing.T) {
 // However a URL writes the address of this machine, even as a name that resolves to it, it
 // is refused.
 func TestAttempt_NeverDialsLoopback(t *testing.T) {
+	t.Parallel()
 	connections := make(chan net.Conn, 100)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -123,7 +123,7 @@ func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageR
 	case endpoint == nil:
 		return nil, errors.New("the tenant has no webhook")
 	}
-	ctx, cancel := context.WithTimeout(w.group.GraceContext(), checkTimeout)
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), w.checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
 	if !w.failsAgain(tq, q.Caller.User, how) {

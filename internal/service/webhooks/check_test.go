@@ -30,6 +30,7 @@ func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 }
 
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	answers := map[string]http.HandlerFunc{
 		"fine":   status(204),
 		"polite": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("{}")) },
@@ -55,6 +56,10 @@ func TestCheck(t *testing.T) {
 		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
+		fx.checkTimeout = testTimeout
+		if c.text == "slow" {
+			fx.checkTimeout = checkTimeout
+		}
 		out, how := fx.checked(c.text), "accepted"
 		if out.Err != nil {
 			how = "unanswered"
@@ -71,12 +76,14 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCheck_SkippedWithoutWebhook(t *testing.T) {
+	t.Parallel()
 	if out := serving(t, nil).checked("hello"); out.Err == nil {
 		t.Errorf("there was the answer %v, want none", out.Reply)
 	}
 }
 
 func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
+	t.Parallel()
 	var code atomic.Int64
 	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
 	for what, fail := range map[string]func(*fixture){
@@ -98,6 +105,7 @@ func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 }
 
 func TestCheck_BurstLeavesCapacity(t *testing.T) {
+	t.Parallel()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
 	fx.checks, fx.senders[sender{1, "ann"}] = maxChecks/2, &senderChecks{checks: maxChecks / 2}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
@@ -108,6 +116,7 @@ func TestCheck_BurstLeavesCapacity(t *testing.T) {
 }
 
 func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
+	t.Parallel()
 	var asked atomic.Int32
 	var working atomic.Bool
 	free := make(chan struct{})
@@ -120,6 +129,7 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 	defer server.Close()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
 	fx.now = func() time.Time { return time.Unix(1, 0) }
+	fx.checkTimeout = checkTimeout
 	var burst []<-chan entity.Outcome
 	for range 100 {
 		burst = append(burst, fx.beginCheck("ann", "slow"))
@@ -130,6 +140,7 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 	if close(free); asked.Load() > breakerThreshold {
 		t.Errorf("the endpoint has got %d checks of one sender at once", asked.Load())
 	}
+	fx.checkTimeout = testTimeout
 	for range 2 * breakerThreshold {
 		fx.checked("what the endpoint fails at")
 	}
@@ -140,6 +151,7 @@ func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 }
 
 func TestCheck_OneAtATimePerSender(t *testing.T) {
+	t.Parallel()
 	var working atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		defer working.Add(-1)

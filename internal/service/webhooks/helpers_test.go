@@ -69,6 +69,7 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+	fx.checkTimeout = testTimeout // Only tests of the timeout wait for it.
 	t.Cleanup(func() { fx.Stop(context.Background()) })
 	return fx
 }

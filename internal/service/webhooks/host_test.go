@@ -188,6 +188,7 @@ func (p *recorder) inOrder(t testing.TB, last map[uint64]uint64) {
 }
 
 func TestDelivery_OrderedDespiteFailures(t *testing.T) {
+	t.Parallel()
 	p := newRecorder(t)
 	p.flaky.Store(true)
 	r := newHostFixture(t, p.url)
@@ -206,6 +207,7 @@ func TestDelivery_OrderedDespiteFailures(t *testing.T) {
 // If there are more events than the host keeps in memory for one conversation, the others
 // wait in the store, also across a restart.
 func TestDelivery_OrderedAfterOutage(t *testing.T) {
+	t.Parallel()
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)
@@ -227,6 +229,7 @@ func TestDelivery_OrderedAfterOutage(t *testing.T) {
 }
 
 func TestDelivery_OmitsRevokedContent(t *testing.T) {
+	t.Parallel()
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)
@@ -250,6 +253,7 @@ func TestDelivery_OmitsRevokedContent(t *testing.T) {
 }
 
 func TestDelivery_ReplaysDeadLetters(t *testing.T) {
+	t.Parallel()
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)

@@ -74,7 +74,7 @@ type Worker struct {
 	metrics      *metrics
 
 	// These are the constants of the same names and time.Now, except in tests.
-	attemptTimeout                     time.Duration
+	attemptTimeout, checkTimeout       time.Duration
 	now                                func() time.Time
 	maxInFlight, perTenant, maxWaiting int
 
@@ -134,7 +134,7 @@ func New(cfg Config) (*Worker, error) {
 		cfg.SignedAt = time.Now
 	}
 	w := &Worker{
-		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
+		config: cfg, attemptTimeout: attemptTimeout, checkTimeout: checkTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		publicOnly: outbound.NewTransport(false), unrestricted: outbound.NewTransport(true),
 		endpoints: map[string]*endpoint{}, queues: map[entity.Tenant]*tenantQueue{}, senders: map[sender]*senderChecks{},

@@ -47,6 +47,7 @@ func (fx *fixture) inFlight(t entity.Tenant) int {
 // One tenant's endpoint hangs, and thousands of its events wait. Other tenants' events are
 // still delivered.
 func TestWorker_HangingEndpointDelaysNoOtherTenant(t *testing.T) {
+	t.Parallel()
 	hangs, url := newBlockingEndpoint(t)
 	good, _ := endpointOf(t, status(200))
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
@@ -86,6 +87,7 @@ func TestWorker_HangingEndpointDelaysNoOtherTenant(t *testing.T) {
 // If there can be only one attempt at a time, tenants take turns, however many tasks
 // each has.
 func TestWorker_TenantsTakeTurns(t *testing.T) {
+	t.Parallel()
 	good, got := endpointOf(t, status(200))
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
 	fx.maxInFlight = 1
@@ -112,6 +114,7 @@ func TestWorker_TenantsTakeTurns(t *testing.T) {
 }
 
 func TestWorker_SerializesFailingEndpoint(t *testing.T) {
+	t.Parallel()
 	g, url := newBlockingEndpoint(t)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.says(1, "hello")
@@ -155,6 +158,7 @@ func TestWorker_SerializesFailingEndpoint(t *testing.T) {
 // While an endpoint is down, its tasks fail at once with its last error, so that the host can
 // give up those that are too old. Occasionally one of them is attempted.
 func TestWorker_BreakerLimitsAttempts(t *testing.T) {
+	t.Parallel()
 	var code atomic.Int32
 	code.Store(http.StatusBadGateway)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
@@ -201,6 +205,7 @@ func TestWorker_BreakerLimitsAttempts(t *testing.T) {
 
 // Somebody may be able to provoke an error, for example with a name that a firewall refuses.
 func TestWorker_RefusalsDelayNoOtherConversation(t *testing.T) {
+	t.Parallel()
 	var code atomic.Int32
 	code.Store(http.StatusForbidden)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
@@ -230,6 +235,7 @@ func TestWorker_RefusalsDelayNoOtherConversation(t *testing.T) {
 // A changed URL or secret is used from the next attempt on, even if the old endpoint was down
 // and got no attempts.
 func TestWorker_AppliesChangeImmediately(t *testing.T) {
+	t.Parallel()
 	dead, _ := endpointOf(t, status(500))
 	alive, got := endpointOf(t, status(204))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(dead.URL)})
@@ -277,6 +283,7 @@ func TestWorker_AppliesChangeImmediately(t *testing.T) {
 }
 
 func TestWorker_FullQueueRefuses(t *testing.T) {
+	t.Parallel()
 	g, url := newBlockingEndpoint(t)
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.maxWaiting = 2
@@ -336,6 +343,7 @@ func TestStop_ReportsEveryOutcome(t *testing.T) {
 }
 
 func TestStop_FinishesAttempts(t *testing.T) {
+	t.Parallel()
 	g, url := newBlockingEndpoint(t)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.says(1, "hello")
@@ -354,6 +362,7 @@ func TestStop_FinishesAttempts(t *testing.T) {
 }
 
 func TestStop_ClosesConnections(t *testing.T) {
+	t.Parallel()
 	closed := make(chan struct{}, 1)
 	s := httptest.NewUnstartedServer(status(204))
 	s.Config.ConnState = func(_ net.Conn, now http.ConnState) {
@@ -375,6 +384,7 @@ func TestStop_ClosesConnections(t *testing.T) {
 }
 
 func TestWorker_LogsDroppedEventsOnce(t *testing.T) {
+	t.Parallel()
 	fx := serving(t, nil)
 	for seq := range uint64(3) {
 		wait(t, fx.begin(1, seq))
@@ -385,6 +395,7 @@ func TestWorker_LogsDroppedEventsOnce(t *testing.T) {
 }
 
 func TestAttempt_SignedWithServerTime(t *testing.T) {
+	t.Parallel()
 	server, got := endpointOf(t, status(204))
 	fx := serving(t, nil)
 	fx.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
