@@ -284,7 +284,7 @@ func TestUnmarshalProto_Invalid(t *testing.T) {
 	var refusal *entity.Error
 	for name, in := range map[string][]byte{
 		"half a field":  {0x08},
-		"invalid UTF-8": must(appendUnchecked(&pb.OpenDirectRequest{UserId: "\xff"})),
+		"invalid UTF-8": []byte(strings.Replace(string(must(proto.Marshal(&pb.OpenDirectRequest{UserId: "?"}))), "?", "\xff", 1)),
 	} {
 		if err := UnmarshalProto(in, new(pb.OpenDirectRequest)); !errors.As(err, &refusal) || refusal.Code != entity.Invalid {
 			t.Errorf("%s: %v, want a refusal", name, err)
@@ -293,11 +293,6 @@ func TestUnmarshalProto_Invalid(t *testing.T) {
 	if err := UnmarshalProto(make([]byte, MaxPayloadBytes+1), new(pb.SendRequest)); !errors.As(err, &refusal) || refusal.Code != entity.TooLarge {
 		t.Errorf("a payload above the limit: %v", err)
 	}
-}
-
-// appendUnchecked encodes a message without checking its strings.
-func appendUnchecked(m interface{ MarshalVT() ([]byte, error) }) ([]byte, error) {
-	return m.MarshalVT()
 }
 
 func TestPayload_EncodingsAgree(t *testing.T) {
