@@ -25,10 +25,13 @@ import (
 	"kith/gateway/ratelimit"
 )
 
+// sharedRegistry is built once, because that takes longer than most tests.
+var sharedRegistry = sync.OnceValues(func() (*entity.Registry, error) { return entity.New(feature.All...) })
+
 // registry is the registry of the real server.
 func registry(tb testing.TB) *entity.Registry {
 	tb.Helper()
-	r, err := entity.New(feature.All...)
+	r, err := sharedRegistry()
 	if err != nil {
 		tb.Fatal(err)
 	}

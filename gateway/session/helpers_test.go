@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -21,6 +22,9 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/wire"
 )
+
+// sharedRegistry is built once, because that takes longer than most tests.
+var sharedRegistry = sync.OnceValues(func() (*entity.Registry, error) { return entity.New(feature.All...) })
 
 // fixture is the environment of a Hub: logs in memory, a clock that the test advances,
 // and work that is done when the test says so.
@@ -56,7 +60,7 @@ func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 	fx := &fixture{t: t, now: time.UnixMilli(1_700_000_000_000), logs: map[entity.Ref]*eventLog{}}
 	fx.policy, _ = policy.Profile("dev")
 	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{Seq: 1}} }
-	registry, err := entity.New(feature.All...)
+	registry, err := sharedRegistry()
 	if err != nil {
 		t.Fatal(err)
 	}

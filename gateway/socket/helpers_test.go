@@ -28,6 +28,9 @@ import (
 	"kith/gateway/wire"
 )
 
+// sharedRegistry is built once, because that takes longer than most tests.
+var sharedRegistry = sync.OnceValues(func() (*entity.Registry, error) { return entity.New(feature.All...) })
+
 // fixture is a server on loopback and a backend in memory.
 type fixture struct {
 	t       testing.TB
@@ -56,7 +59,7 @@ func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 		logs: map[entity.Ref]*eventLog{}, ended: make(chan error, 1),
 	}
 	fx.policy, _ = policy.Profile("dev")
-	registry, err := entity.New(feature.All...)
+	registry, err := sharedRegistry()
 	if err != nil {
 		t.Fatal(err)
 	}

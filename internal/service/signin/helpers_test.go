@@ -30,6 +30,12 @@ import (
 	"kith/internal/service/webhooks"
 )
 
+// TestMain makes password hashes cheap. Tests of a whole server use the real parameters.
+func TestMain(m *testing.M) {
+	hashParams.Memory, hashParams.Iterations = 64, 1
+	m.Run()
+}
+
 const (
 	page = "https://chat.example"
 	day  = 24 * time.Hour
