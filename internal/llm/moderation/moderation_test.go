@@ -93,6 +93,9 @@ func filler(chars int) string {
 }
 
 func TestRules_CatchEvasionAndSpareInnocentWords(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := reviewer(t, Config{Rules: rules})
 	for category, texts := range map[string][]string{
 		"weapons": {"a PIPE  BOMB!", "pipebomb", "p i p e b o m b", "p.i.p.e-b*o*m*b", "pi\u200bpe bo\u00admb", "pïpé bömb", "ｐｉｐｅ 𝐛𝐨𝐦𝐛", "рiре bоmb",
@@ -134,6 +137,9 @@ func TestRules_FlagSelfHarmWithoutBlocking(t *testing.T) {
 }
 
 func TestAnswer_ReleasesNoPartOfForbiddenPhrase(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	type trial struct {
 		Config
 		phrase string
