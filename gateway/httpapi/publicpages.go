@@ -72,8 +72,8 @@ func (s *Server) addPublicPages(sites func() []Site, client bool) {
 		}
 		return s.servePublic(x, sitesAt(sites(), x.host()), place, client)
 	}
-	s.publicPages = s.addRoute(publicpages.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	s.addRoute(publicpages.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	s.publicPages = s.addRoute(publicpages.Prefix, "public_pages", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	s.addRoute(publicpages.SitemapPath, "public_pages", serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	style := newStaticFile(publicpages.StylePath, publicpages.Style)
 	style.cache = cacheForever
 	s.addRoute(publicpages.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
