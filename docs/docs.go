@@ -110,7 +110,7 @@ func (s *site) chapters() []chapter {
 			{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
 			{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
 			{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},
-			guide("glossary", "Our words, and what others call these things."),
+			guide("glossary", "The terms of the API and the code."),
 		}},
 	}
 }
