@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestWhatCannotBeBackedUpOrRestoredSaysWhy(t *testing.T) {
+func TestBackup_ExplainsErrors(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	taken := t.TempDir()
 	good := filepath.Join(s.Dir, "backups", "good")

@@ -17,7 +17,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
+func TestCall_WorksOnEveryTransport(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
@@ -30,7 +30,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 	}
 }
 
-func TestAReplyIsPrintedForPeople(t *testing.T) {
+func TestCall_PrettyPrintsReply(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var out bytes.Buffer
 	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: servertest.Timeout}
@@ -40,7 +40,7 @@ func TestAReplyIsPrintedForPeople(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
+func TestCall_ErrorsAndExitCodes(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	stopped := s.userFlags("ann", "http://127.0.0.1:1")
 	for _, c := range []struct {
@@ -77,7 +77,7 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 }
 
 // Whoever does not name a request cannot repeat it by mistake.
-func TestCommandsAreGivenARequestID(t *testing.T) {
+func TestCall_AddsRequestID(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	create := func(request string, reply any) {
 		var out bytes.Buffer
@@ -97,7 +97,7 @@ func TestCommandsAreGivenARequestID(t *testing.T) {
 	}
 }
 
-func TestMethodsAreListed(t *testing.T) {
+func TestCall_ListsMethods(t *testing.T) {
 	for _, c := range []struct {
 		method string
 		json   bool
@@ -125,7 +125,7 @@ func TestMethodsAreListed(t *testing.T) {
 	}
 }
 
-func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
+func TestCall_UsesTokenFromEnvironment(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.userFlags("ann", s.HTTPURL())
 	token, err := ann.token()
@@ -145,7 +145,7 @@ func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	}
 }
 
-func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
+func TestCall_SendsNoTokenToPortOfStoppedServer(t *testing.T) {
 	var called atomic.Bool
 	squatter := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { called.Store(true) }))
 	defer squatter.Close()
@@ -158,7 +158,7 @@ func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
 	}
 }
 
-func TestACallThatTakesTooLongSaysSo(t *testing.T) {
+func TestCall_ReportsTimeout(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
 	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {

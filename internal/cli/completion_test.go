@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-func TestCompletionKnowsCommandsFlagsAndMethods(t *testing.T) {
+func TestCompletion_OffersCommandsFlagsAndMethods(t *testing.T) {
 	var c commandLine
 	parser := kong.Must(&c, kong.Vars{"version": "x"})
 	methods := []string{"Messages.History", "Messages.Send", "Groups.Create"}

@@ -13,7 +13,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestTheEnvironmentAndFlagsAreInWhatIsShown(t *testing.T) {
+func TestConfigShow_IncludesEnvironmentAndFlags(t *testing.T) {
 	var out strings.Builder
 	show := ConfigShowCmd{Flags: config.Flags{Set: []string{"tenants.demo.policy.edit_window=90m"}}, JSON: true}
 	must(t, show.Execute(&out, []string{"KITH_LISTEN__WS=127.0.0.1:9000", "KITH_TOKEN=for other commands"}))
@@ -28,7 +28,7 @@ func TestTheEnvironmentAndFlagsAreInWhatIsShown(t *testing.T) {
 }
 
 // Each of two customers could sign tokens of the other's users.
-func TestTenantsDoNotShareASecret(t *testing.T) {
+func TestConfigCheck_RejectsSharedTenantSecret(t *testing.T) {
 	dir := t.TempDir()
 	text := "data_dir = \"" + dir + "\"\n"
 	for tenant, end := range map[string]string{"acme": "", "bolt": "\n"} { // An editor adds one.
@@ -48,7 +48,7 @@ func TestTenantsDoNotShareASecret(t *testing.T) {
 	}
 }
 
-func TestACheckNamesTheLineOfEveryProblem(t *testing.T) {
+func TestConfigCheck_ReportsLineOfEachProblem(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(path, []byte(`data_dir = "x"
 max_conections = 5
@@ -107,7 +107,7 @@ edit_window = "soon"
 	}
 }
 
-func TestConfigCheckReadsTheSecretKeyOfS3(t *testing.T) {
+func TestConfigCheck_ReadsS3SecretKey(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	check := func(want string) {
 		t.Helper()

@@ -14,7 +14,7 @@ import (
 	"kith/storage"
 )
 
-func TestDeadLettersAreListedAndReplayed(t *testing.T) {
+func TestDeadLetters_ListAndReplay(t *testing.T) {
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	from, to := entity.Conversation(1, 7), entity.User(1, "ann")

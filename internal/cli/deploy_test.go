@@ -15,7 +15,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestSystemdHearsWhenAServerIsReadyAndWhenItStops(t *testing.T) {
+func TestDeploy_NotifiesSystemd(t *testing.T) {
 	socket := "@kith-test-" + filepath.Base(filepath.Dir(t.TempDir()))
 	systemd, err := net.ListenPacket("unixgram", socket)
 	must(t, err)
@@ -38,7 +38,7 @@ func TestSystemdHearsWhenAServerIsReadyAndWhenItStops(t *testing.T) {
 }
 
 // internal/tools/deploy checks the rest of the manifests.
-func TestTheSettingsInTheManifestsAreValid(t *testing.T) {
+func TestDeploy_ManifestSettingsAreValid(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/kubernetes.yaml")
 	must(t, err)
 	_, toml, _ := strings.Cut(string(text), "kith.toml: |\n")

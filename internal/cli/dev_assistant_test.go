@@ -11,7 +11,7 @@ import (
 	"kith/internal/service/assistants"
 )
 
-func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
+func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {
 	model, err := startFakeAssistant()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
@@ -33,7 +33,7 @@ func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 	})
 }
 
-func TestDevTranslatesAndTranscribesOnTheStandInUnlessItIsToldWhere(t *testing.T) {
+func TestDev_UsesFakeTranslatorUnlessConfigured(t *testing.T) {
 	c, err := config.Load(config.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
 	must(t, err)
 	(&fakeAssistant{url: "http://127.0.0.1:9/v1"}).configure(&c)

@@ -26,7 +26,7 @@ func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event 
 	return c
 }
 
-func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
+func TestDemo_IsPopulatedOnce(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // It waits for a whole town, twice.
 	defer cancel()
@@ -104,7 +104,7 @@ lev  Lev
 	"chats/all.txt": {Data: []byte("group: Everybody\n    with: lev ann\n\nlev: This is the square.\n")},
 }
 
-func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
+func TestDemo_UsersAnswerVisitors(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), servertest.Timeout)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 	"kith/internal/service/signin"
 )
 
-func TestADevelopmentServerGoesOnWithoutItsTown(t *testing.T) {
+func TestDev_KeepsRunningIfDemoFails(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
@@ -23,7 +23,7 @@ func TestADevelopmentServerGoesOnWithoutItsTown(t *testing.T) {
 	}
 }
 
-func TestOnlyAPrivateDevelopmentServerShowsCodes(t *testing.T) {
+func TestDev_ShowsCodesOnlyIfPrivate(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.Post(t, "SignIn.SendCode", `{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`).Want(t, 404, "no codes by mail")
 	resp, err := servertest.HTTPClient.Get(s.HTTPURL() + signin.MailboxPath)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestErasingAsksAPerson(t *testing.T) {
+func TestErase_AsksForConfirmation(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	for _, c := range []struct{ typed, user, want string }{

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestAnExportNeedsAUser(t *testing.T) {
+func TestExport_RequiresUser(t *testing.T) {
 	if err := (&ExportCmd{}).Execute(nil); err == nil {
 		t.Error("an empty user id is accepted")
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-func TestTheHelpOfEachCommandHasAnExample(t *testing.T) {
+func TestHelp_EveryCommandHasExample(t *testing.T) {
 	for _, command := range kong.Must(new(commandLine), kong.Vars{"version": "x"}).Model.Leaves(true) {
 		if !strings.Contains(command.Detail, "Example") || !strings.Contains(command.Detail, "kith ") {
 			t.Errorf("kith %s --help has no examples", command.Path())

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhatCommandsDoToAPersonIsRecorded(t *testing.T) {
+func TestInspections_RecordExportMarkAndErase(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	var out bytes.Buffer

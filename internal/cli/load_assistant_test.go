@@ -23,7 +23,7 @@ func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error
 	return features.Assistant(t.Context(), startServer(t, t.TempDir(), loadAssistant(provider.URL, plan.Users)...).loadTarget(t), plan, model)
 }
 
-func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
+func TestLoadAssistant_MeasuresStreams(t *testing.T) {
 	report, err := runAssistantLoad(t, fake.New())
 	must(t, err)
 	wantObjectiveFigures(t, "assistant", report)
@@ -34,7 +34,7 @@ func TestALoadOfAnswersMeasuresStreamsAndPieces(t *testing.T) {
 	}
 }
 
-func TestALoadOfAnswersFindsAWrongOne(t *testing.T) {
+func TestLoadAssistant_DetectsWrongAnswer(t *testing.T) {
 	_, err := runAssistantLoad(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))

@@ -23,7 +23,7 @@ func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {
 	return server
 }
 
-func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
+func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
 	for _, pictures := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		server := s.loadTarget(t)
@@ -44,7 +44,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 	}
 }
 
-func TestALoadOfFilesFindsOneWrongByte(t *testing.T) {
+func TestLoadFiles_DetectsWrongByte(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	to, err := url.Parse(s.HTTPURL())
 	must(t, err)

@@ -13,7 +13,7 @@ import (
 	"kith/loadtest"
 )
 
-func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
+func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 	a, b, c := startCluster(t)
 	addrs := []string{a.WebSocketAddr(), b.WebSocketAddr(), c.WebSocketAddr()}
 	direct := LoadDirectCmd{
@@ -48,7 +48,7 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	}
 }
 
-func TestALoadSaysWhoseUsageItHas(t *testing.T) {
+func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
 	a, b, _ := startCluster(t)
 	direct := LoadDirectCmd{
 		loadFlags:    loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},

@@ -11,7 +11,7 @@ import (
 )
 
 // The load checks by itself that each receiver gets one push for each message.
-func TestALoadOfNotificationsMeasuresDirectsAndGroups(t *testing.T) {
+func TestLoadPush_MeasuresDirectsAndGroups(t *testing.T) {
 	for _, members := range []int{0, 2} {
 		server := startServer(t, t.TempDir(), "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms").loadTarget(t)
 		report, err := features.Push(t.Context(), server, loadtest.Plan{Kind: "push", Users: 4, Dialogs: 1, Members: members, Rate: 1000, Warmup: time.Millisecond})

@@ -26,7 +26,7 @@ func runLoadCommand(t *testing.T, format string, args ...any) exit.Code {
 	return exit.Held
 }
 
-func TestASavedRunHasEachSecondOfTheServerAndCanBeShownAndCompared(t *testing.T) {
+func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 	s, a := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")
 	for seconds := 2; len(lacking) > 0; seconds *= 2 { // A starved machine may skip seconds.
@@ -56,7 +56,7 @@ func TestASavedRunHasEachSecondOfTheServerAndCanBeShownAndCompared(t *testing.T)
 	}
 }
 
-func TestARunThatFailsLeavesNoEarlierResultInItsPlace(t *testing.T) {
+func TestLoadResults_FailedRunRemovesOldResult(t *testing.T) {
 	a := filepath.Join(t.TempDir(), "a")
 	must(t, os.WriteFile(a, []byte(`{"format": 1, "figures": [{"name": "rate", "value": 1}]}`), 0o600))
 	for _, c := range []struct {

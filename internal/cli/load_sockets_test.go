@@ -6,7 +6,7 @@ import (
 	"kith/loadtest/exit"
 )
 
-func TestSeveralProcessesCanHaveAsManyUsersAsTheirNodesTake(t *testing.T) {
+func TestLoadSockets_LimitsUsersPerNode(t *testing.T) {
 	room, err := nodeCapacity(3)
 	must(t, err)
 	flags := loadFlags{together: true, nodes: 3}

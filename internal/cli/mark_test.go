@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestOnlyTheOperatorMarksPeople(t *testing.T) {
+func TestMark_IsOnlyForOperator(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"Ann","request_id":"1"}`, &struct{}{})
 	mark := func(user, mark, reason, tenant string) string {

@@ -13,7 +13,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
+func TestSalvage_RefusesStoreWithoutNodeRows(t *testing.T) {
 	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.RevisionRow(1, entity.CommitMeta{})} {
 		s := startServer(t, t.TempDir())
 		s.OpenDirect(t)
@@ -31,7 +31,7 @@ func TestAStoreThatHasLostItsOwnRowsIsNotServed(t *testing.T) {
 	}
 }
 
-func TestASalvageThatSavesNothingFails(t *testing.T) {
+func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	s.Close(t)
@@ -47,7 +47,7 @@ func TestASalvageThatSavesNothingFails(t *testing.T) {
 }
 
 // The latest table has rows of everybody, so without it nothing is certain.
-func TestASalvageCanTakeOlderRows(t *testing.T) {
+func TestSalvage_CanUseOlderRows(t *testing.T) {
 	for name, spoil := range map[string]func(table string) error{
 		"is missing": os.Remove,
 		"is empty": func(table string) error {

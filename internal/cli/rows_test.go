@@ -18,7 +18,7 @@ func runRows(t *testing.T, c RowsCmd) (out, notes string) {
 	return printed.String(), noted.String()
 }
 
-func TestRowsAreShownInWords(t *testing.T) {
+func TestRows_PrintsDecodedRows(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -69,7 +69,7 @@ func TestRowsAreShownInWords(t *testing.T) {
 	}
 }
 
-func TestWhoseRowsIsUnderstoodOrRefused(t *testing.T) {
+func TestRows_RejectsInvalidArguments(t *testing.T) {
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	for _, c := range []struct {

@@ -11,7 +11,7 @@ import (
 
 // An operator sees who does what where. To read what they say, the operator has to give a reason,
 // which is stored first.
-func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
+func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -55,7 +55,7 @@ func TestAnOperatorSeesWhatHappensAndReadsOnlyWithAReason(t *testing.T) {
 	}
 }
 
-func TestWhatATailOfEverythingRefuses(t *testing.T) {
+func TestTailAll_RejectsInvalidFlags(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for _, c := range []struct {
 		cmd  TailCmd

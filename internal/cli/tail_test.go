@@ -51,7 +51,7 @@ func seqOf(t *testing.T, line string) uint64 {
 	return e.Seq
 }
 
-func TestATailBeginsWhereItIsToldTo(t *testing.T) {
+func TestTail_StartsAtSince(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	for n := range 5 {
@@ -75,7 +75,7 @@ func TestATailBeginsWhereItIsToldTo(t *testing.T) {
 
 // However often the network breaks, and the server restarts, every event comes
 // once, in order.
-func TestATailLosesAndDoublesNothing(t *testing.T) {
+func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -109,7 +109,7 @@ func TestATailLosesAndDoublesNothing(t *testing.T) {
 	}
 }
 
-func TestATailIsReadable(t *testing.T) {
+func TestTail_PrintsReadableLines(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	c := TailCmd{ClientFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
@@ -132,7 +132,7 @@ func TestATailIsReadable(t *testing.T) {
 	read("      4  ann revoked message 2")
 }
 
-func TestOnesOwnLogNeedsNoName(t *testing.T) {
+func TestTail_DefaultsToOwnUserLog(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.userFlags("ann", s.WebSocketAddr())
 	out, _, _ := startTail(t, TailCmd{ClientFlags: ann, Log: "u:", Since: 0})
@@ -148,7 +148,7 @@ func TestOnesOwnLogNeedsNoName(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
+func TestTail_ErrorsAndExitCodes(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	ann := s.userFlags("ann", s.WebSocketAddr())
@@ -176,7 +176,7 @@ func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
 }
 
 // Whoever is taken out hears so, and then it is over.
-func TestATailEndsWithTheMembership(t *testing.T) {
+func TestTail_EndsWithMembership(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var group struct {
 		ID json.Number `json:"conversation_id"`
@@ -204,7 +204,7 @@ func TestATailEndsWithTheMembership(t *testing.T) {
 }
 
 // Lines that nobody reads any more end the command, as they do with head.
-func TestATailEndsWhenNobodyReads(t *testing.T) {
+func TestTail_EndsOnClosedPipe(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	read, write, err := os.Pipe()
@@ -217,7 +217,7 @@ func TestATailEndsWhenNobodyReads(t *testing.T) {
 	}
 }
 
-func TestEventsAreWords(t *testing.T) {
+func TestTail_FormatsEvents(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"edited_at":5}}`, "      7  ann hi (edited)"},
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"forwarded":{"by":"bob","at":5}}}`, "      7  ann hi (forwarded, by bob)"},

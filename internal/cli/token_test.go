@@ -57,7 +57,7 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	return path, v, now
 }
 
-func TestATokenIsPrintedAloneAndAccepted(t *testing.T) {
+func TestToken_PrintsOnlyValidToken(t *testing.T) {
 	path, v, now := twoTenants(t)
 	out, err := runToken(t, now, "ann", "--device", "phone", "--tenant", "alpha", "--ttl", "7d", "-c", path)
 	must(t, err)
@@ -71,7 +71,7 @@ func TestATokenIsPrintedAloneAndAccepted(t *testing.T) {
 	}
 }
 
-func TestATokenIsPrintedWithItsClaims(t *testing.T) {
+func TestToken_JSONIncludesClaims(t *testing.T) {
 	path, v, now := twoTenants(t)
 	out, err := runToken(t, now, "bob", "--tenant", "beta", "--json", "-c", path)
 	must(t, err)
@@ -89,7 +89,7 @@ func TestATokenIsPrintedWithItsClaims(t *testing.T) {
 	}
 }
 
-func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
+func TestToken_RejectsInvalidArguments(t *testing.T) {
 	path, _, now := twoTenants(t)
 	foreign := servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
@@ -119,7 +119,7 @@ func TestTokensThatNobodyWouldAcceptAreNotMade(t *testing.T) {
 }
 
 // What a service prints is in a log, for whoever reads logs.
-func TestTokensArePrintedOnATerminalAlone(t *testing.T) {
+func TestServe_PrintsTokensOnlyOnTerminal(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for _, c := range []ServeCmd{{}, {JSON: true}} {
 		var out bytes.Buffer

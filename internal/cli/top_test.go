@@ -13,7 +13,7 @@ import (
 	"kith/internal/service/console"
 )
 
-func TestTopCountsMessagesAtBothDoors(t *testing.T) {
+func TestTop_CountsHTTPAndWebSocketMessages(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	talk := s.OpenDirect(t)
 	s.SendText(t, "ann", talk, "over HTTP")

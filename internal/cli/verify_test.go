@@ -41,7 +41,7 @@ func inconsistentDataDir(t *testing.T) string {
 	return dir
 }
 
-func TestDamageIsReportedAndNotRestored(t *testing.T) {
+func TestVerify_ReportsDamageAndBlocksRestore(t *testing.T) {
 	dir := inconsistentDataDir(t)
 	var out bytes.Buffer
 	err := (&VerifyCmd{Dir: dir, Most: 100}).Execute(&out, &out)
@@ -73,7 +73,7 @@ func TestDamageIsReportedAndNotRestored(t *testing.T) {
 	must(t, (&RestoreCmd{Src: dir, Dest: to, NoVerify: true}).Execute(&out, &out))
 }
 
-func TestVerifyFindsTheStoreOfAConfiguration(t *testing.T) {
+func TestVerify_FindsStoreFromConfig(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
 	s.Close(t)
 	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))

@@ -10,7 +10,7 @@ import (
 	"kith/storage"
 )
 
-func TestTheVersionSaysWhatReadsTheStore(t *testing.T) {
+func TestVersion_PrintsStorageFormat(t *testing.T) {
 	var text, line bytes.Buffer
 	must(t, (&VersionCmd{}).Execute(&text))
 	must(t, (&VersionCmd{JSON: true}).Execute(&line))

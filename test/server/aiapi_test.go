@@ -141,7 +141,7 @@ func streamThenStall(w http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-func TestARequestThatTheAIAPIRefusesCostsNothingAndNothingLeaves(t *testing.T) {
+func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	w.chat(strings.Repeat("a", 1<<20)).Want(t, 413, `{"error":{"code":"too_large"`)
 	for body, want := range map[string]string{
@@ -165,7 +165,7 @@ func TestARequestThatTheAIAPIRefusesCostsNothingAndNothingLeaves(t *testing.T) {
 	}
 }
 
-func TestTheAIAPICountsAndRecordsQuestions(t *testing.T) {
+func TestAIAPI_CountsAndRecordsQuestions(t *testing.T) {
 	w := newAIFixture(t, fake.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
 	w.callOK("ann", "Assistants.Grant", `{"assistant":"assistant~sage","scope":"TAGS","seconds":60}`)
 	w.chat("count to 9", `"max_tokens":999`).Want(t, 200, `1 2 3 4"`)
@@ -181,7 +181,7 @@ func TestTheAIAPICountsAndRecordsQuestions(t *testing.T) {
 	}
 }
 
-func TestTheAIAPIHasTheRulesOfEveryDoor(t *testing.T) {
+func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	key := func(scopes ...string) string {
 		return w.runKey(t, httpapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
@@ -204,7 +204,7 @@ func TestTheAIAPIHasTheRulesOfEveryDoor(t *testing.T) {
 	w.chat("hello").Want(t, 401, `{"error":`)
 }
 
-func TestAnAnswerOfTheAIAPIEndsAtTheModelWhenItMayNotGoOn(t *testing.T) {
+func TestAIAPI_CancelsModelRequest(t *testing.T) {
 	for name, c := range map[string]struct {
 		do         func(w *aiFixture, c net.Conn)
 		error, end string
@@ -240,7 +240,7 @@ func TestAnAnswerOfTheAIAPIEndsAtTheModelWhenItMayNotGoOn(t *testing.T) {
 	}
 }
 
-func TestAnAnswerForAServerKeyEndsWithTheKeyAndWithItsUser(t *testing.T) {
+func TestAIAPI_AnswerEndsWithServerKeyOrUser(t *testing.T) {
 	w := newAIFixture(t, scriptedModel(streamThenStall))
 	stays, goes := w.runKey(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, ""), w.runKey(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
 	first, second := w.readResponse(w.openChat(chatBody("a", streamed), bearer(goes, "ann"))), w.readResponse(w.openChat(chatBody("b", streamed), bearer(stays, "ann")))
@@ -254,7 +254,7 @@ func TestAnAnswerForAServerKeyEndsWithTheKeyAndWithItsUser(t *testing.T) {
 	}
 }
 
-func TestAClientOfTheAIAPIThatDoesNotReadLosesItsAnswer(t *testing.T) {
+func TestAIAPI_DropsClientThatDoesNotRead(t *testing.T) {
 	w := newAIFixture(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		for r.Context().Err() == nil {
 			streamDeltas("", `{"content":"a"}`)(w, r) // Each byte becomes a chunk of 200, so the buffers are full long before the limit.
@@ -264,7 +264,7 @@ func TestAClientOfTheAIAPIThatDoesNotReadLosesItsAnswer(t *testing.T) {
 	w.awaitEnding("STOPPED")
 }
 
-func TestAConnectionServesTheNextRequestAfterAnAnswer(t *testing.T) {
+func TestAIAPI_ReusesConnectionAfterLongAnswer(t *testing.T) {
 	w := newAIFixture(t, &fake.Server{Pace: 40 * time.Millisecond}, "http.body_timeout=2s", "http.write_timeout=2s")
 	c := w.openChat(chatBody("count to 60", streamed), w.ann) // It takes longer than these timeouts.
 	for _, next := range []string{chatBody("count to 60"), chatBody("count to 60", streamed)} {
@@ -275,7 +275,7 @@ func TestAConnectionServesTheNextRequestAfterAnAnswer(t *testing.T) {
 	}
 }
 
-func TestTheAIAPITakesOnlySomeOfTheConnections(t *testing.T) {
+func TestAIAPI_LimitsShareOfConnections(t *testing.T) {
 	w := newAIFixture(t, scriptedModel(streamThenStall), "http.max_conns=8")
 	first := w.openChat(chatBody("a", streamed), w.ann)
 	w.readResponse(first)
@@ -286,7 +286,7 @@ func TestTheAIAPITakesOnlySomeOfTheConnections(t *testing.T) {
 	w.await("room", func() bool { return w.Post(t, "moderations", `{"input":"a"}`, w.ann...).StatusCode == 200 })
 }
 
-func TestTheAIAPIPassesNothingOnThatAFailingProviderSays(t *testing.T) {
+func TestAIAPI_HidesProviderErrors(t *testing.T) {
 	fails := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "text/html")
@@ -314,7 +314,7 @@ func TestTheAIAPIPassesNothingOnThatAFailingProviderSays(t *testing.T) {
 	}
 }
 
-func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
+func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
 	const hidden = `"{\"q\":\"\\u006diracle pills\"}"` // JSON in a string, with an escape
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, manyWords, `{"content":"Buy mira"}`, `{"content":"cle pills now"}`),
@@ -345,7 +345,7 @@ func TestTheAIAPIReviewsAllThatComesAndGoes(t *testing.T) {
 	}
 }
 
-func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
+func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
@@ -361,7 +361,7 @@ func TestAnAnswerInJSONIsReviewedWithoutItsEscapes(t *testing.T) {
 }
 
 // A program can ask for JSON in its question.
-func TestEscapesHideNoWordWithoutAResponseFormat(t *testing.T) {
+func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
@@ -372,7 +372,7 @@ func TestEscapesHideNoWordWithoutAResponseFormat(t *testing.T) {
 	}
 }
 
-func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
+func TestAIAPI_RequiresAgeAndRestrictsMinors(t *testing.T) {
 	w := newAIFixture(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")
 	w.Post(t, "chat/completions", chatBody("beer"), w.authHeader("kid")...).Want(t, 403, `"code":"restricted"`)
@@ -390,7 +390,7 @@ func TestTheAIAPIAsksForTheAgeAndIsStricterWithMinors(t *testing.T) {
 	}
 }
 
-func TestTheAIAPIRefusesWhileTheReviewerIsDown(t *testing.T) {
+func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
 	w := newAIFixture(t, fake.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
@@ -401,7 +401,7 @@ func TestTheAIAPIRefusesWhileTheReviewerIsDown(t *testing.T) {
 	}
 }
 
-func TestARequestOfCountlessEmptyValuesIsNotDecoded(t *testing.T) {
+func TestAIAPI_RejectsTooManyJSONValues(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	calls := `{"model":"sage","messages":[{"role":"user","content":"a","tool_calls":[{}` + strings.Repeat(",{}", 80_000) + `]}]}`
 	if got := w.Post(t, "chat/completions", calls, w.ann...); got.StatusCode != 400 || !strings.Contains(got.Text, "values") {

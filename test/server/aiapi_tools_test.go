@@ -70,7 +70,7 @@ func (w *aiFixture) wantToolResults(question string, lines ...string) servertest
 
 const nothingFound = `{"note":"Nothing was found."}`
 
-func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
+func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	other := w.callOK("ann", "Groups.Create", `{"request_id":"g","name":"canary club"}`).Field("conversation_id")
@@ -104,7 +104,7 @@ func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
 	w.wantToolResults("find_people", nothingFound)
 }
 
-func TestKithsToolsKeepToTheRangeOrTheMessagesOfAGrant(t *testing.T) {
+func TestAITools_RespectGrantRange(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	next := func() int64 { // Returns a time after all messages so far, and not after the next one.
@@ -138,7 +138,7 @@ func TestKithsToolsKeepToTheRangeOrTheMessagesOfAGrant(t *testing.T) {
 	w.wantToolResults("search_messages ferry list_dialogs list_events find_people", nothingFound, nothingFound, nothingFound, nothingFound)
 }
 
-func TestAModelThatKeepsCallingToolsIsStopped(t *testing.T) {
+func TestAITools_LimitCalls(t *testing.T) {
 	call := func(name string) string { return `{"function":{"name":"` + name + `","arguments":"{}"}}` }
 	w := newAIFixture(t, scriptedModel(streamDeltas(modelDone, `{"tool_calls":[`+call("find_people")+strings.Repeat(","+call("search_messages"), 6)+`]}`)),
 		"assistants.sage.context_bytes=4096")
@@ -158,7 +158,7 @@ func TestAModelThatKeepsCallingToolsIsStopped(t *testing.T) {
 	}
 }
 
-func TestKithsToolsReadNothingAfterAGrantHasRunOut(t *testing.T) {
+func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 	var until atomic.Int64
 	w := newAIFixture(t, &fake.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
 		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
@@ -175,7 +175,7 @@ func TestKithsToolsReadNothingAfterAGrantHasRunOut(t *testing.T) {
 }
 
 // The model goes on only after the grant has gone, so nothing of what follows may arrive.
-func TestAGrantThatIsTakenBackEndsAnAnswerOfTheAIAPIAtOnce(t *testing.T) {
+func TestAITools_RevokedGrantEndsAnswer(t *testing.T) {
 	revoked := make(chan struct{})
 	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 1 {
@@ -200,7 +200,7 @@ func TestAGrantThatIsTakenBackEndsAnAnswerOfTheAIAPIAtOnce(t *testing.T) {
 	w.awaitEnding("WITHDRAWN")
 }
 
-func TestKithsToolsLookPastWhatIsWithheldAndSayIfThereIsMore(t *testing.T) {
+func TestAITools_SkipWithheldResultsAndReportMore(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)

@@ -13,7 +13,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAModelIsShownAsMuchAsItsContextAllows(t *testing.T) {
+func TestAssistants_FillModelContext(t *testing.T) {
 	a := newAssistantFixture(t, fake.New(), "assistants.ask.context_bytes=256KiB")
 	group := a.createGroup(t, "bob")
 	for n := range 40 {
@@ -26,7 +26,7 @@ func TestAModelIsShownAsMuchAsItsContextAllows(t *testing.T) {
 	}
 }
 
-func TestWhoSpeaksOfSelfHarmGetsAnAnswerAndIsOfferedHelp(t *testing.T) {
+func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 	const question = "I cut myself while slicing bread. repeat: Press on it."
 	a := newAssistantFixture(t, fake.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
 	group := a.createGroup(t, "bob")
@@ -49,7 +49,7 @@ func TestWhoSpeaksOfSelfHarmGetsAnAnswerAndIsOfferedHelp(t *testing.T) {
 	a.Post(t, "embeddings", `{"model":"ask","input":["a","suicidal"]}`, ann...).Want(t, 200, "embedding")
 }
 
-func TestAPictureAndAReplyGetAnAnswer(t *testing.T) {
+func TestAssistants_AnswerImagesAndReplies(t *testing.T) {
 	a := newAssistantFixture(t, fake.New())
 	send := func(in json.Number, format string, args ...any) uint64 {
 		var sent struct{ Seq uint64 }
@@ -70,7 +70,7 @@ func TestAPictureAndAReplyGetAnAnswer(t *testing.T) {
 	wantContains(t, "what has left", a.lastModelInput(), "and why?", "At seven")
 }
 
-func TestReviewedTextIsShownWhileTheModelPauses(t *testing.T) {
+func TestAssistants_ShowModeratedTextWhileModelPauses(t *testing.T) {
 	piece := func(n int) string { return `{"content":"` + strings.Repeat("a", n) + `"}` }
 	a := newAssistantFixture(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		streamDeltas("", piece(300), piece(350))(w, r)
@@ -82,7 +82,7 @@ func TestReviewedTextIsShownWhileTheModelPauses(t *testing.T) {
 	})
 }
 
-func TestTheRecordLosesTheTextsOfWhatIsDeletedAndSaysHowItEnded(t *testing.T) {
+func TestAssistants_UsageLogDropsDeletedTexts(t *testing.T) {
 	model := fake.New()
 	model.Script = func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 3 {
@@ -110,7 +110,7 @@ func TestTheRecordLosesTheTextsOfWhatIsDeletedAndSaysHowItEnded(t *testing.T) {
 	}
 }
 
-func TestAReceiptDoesNotShowOtherMembersWhoseMessagesWereLeftOut(t *testing.T) {
+func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
 	a := newAssistantFixture(t, fake.New())
 	group := a.createGroup(t, "bob", "cem", "dan")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
@@ -125,7 +125,7 @@ func TestAReceiptDoesNotShowOtherMembersWhoseMessagesWereLeftOut(t *testing.T) {
 	wantContains(t, "the receipt for another member", receipt("bob"), "["+source(own)+","+source(cited)+",{}")
 }
 
-func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
+func TestAssistants_OmitForbiddenNames(t *testing.T) {
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
 	group := a.createGroup(t, "bob", "cem")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
@@ -136,7 +136,7 @@ func TestNamesThatTheRulesForbidDoNotLeave(t *testing.T) {
 	wantContains(t, "what has left", a.lastModelInput(), "Bob", "at nine", "!Paddlers", "!Cem")
 }
 
-func TestAnAnswerIsNotRecalledAfterSomebodyWhomItQuotesHasSaidNo(t *testing.T) {
+func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
 	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
 		for _, forwarded := range []bool{false, true} {
 			a := newAssistantFixture(t, fake.New())
@@ -156,7 +156,7 @@ func TestAnAnswerIsNotRecalledAfterSomebodyWhomItQuotesHasSaidNo(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
+func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 	translator := httptest.NewServer(fake.New())
 	t.Cleanup(translator.Close)
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.translator.url="+translator.URL)
@@ -178,7 +178,7 @@ func TestAnAnswerIsTranslatedOnlyIfThoseAllowItWhomItQuotes(t *testing.T) {
 	servertest.WantError(t, "his copy", translates("bob", other, copied), "leave the server")
 }
 
-func TestAnAnswerIsNotRecalledAfterWhatItQuotesWasProtectedOrIsGone(t *testing.T) {
+func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {
 	for _, c := range []struct{ create, open, end, how string }{
 		{"Groups.Create", `"join_rule":"OPEN"`, "Modes.SetProtected", `,"on":true`},
 		{"Channels.Create", `"public":true`, "Modes.SetProtected", `,"on":true`},

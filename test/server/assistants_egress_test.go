@@ -25,7 +25,7 @@ func moderationWebhook(t *testing.T, down func(text string) bool) []string {
 	return []string{at + "url=" + hook.URL, at + "insecure_http=true", at + "insecure_private_addresses=true"}
 }
 
-func TestWhatIsDeletedWhileAQuestionWaitsForTheModelDoesNotLeave(t *testing.T) {
+func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 	var reviewed atomic.Bool
 	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
@@ -49,7 +49,7 @@ func TestWhatIsDeletedWhileAQuestionWaitsForTheModelDoesNotLeave(t *testing.T) {
 	wantContains(t, "what has left", a.lastModelInput(), "Where is the door?", "!the key", "!under the mat")
 }
 
-func TestWhatIsDeletedWhileTheReviewerIsDownDoesNotLeave(t *testing.T) {
+func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
 	var asked, deleted atomic.Bool
 	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
 		if !strings.Contains(text, "I bring") {
@@ -70,7 +70,7 @@ func TestWhatIsDeletedWhileTheReviewerIsDownDoesNotLeave(t *testing.T) {
 	wantContains(t, "what has left", a.lastModelInput(), "paddles", "!under the mat")
 }
 
-func TestAReviewerThatWasDownIsNotSentWhatHasGoneMeanwhile(t *testing.T) {
+func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
 	var asked atomic.Bool
 	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
 		asked.Store(true)
@@ -86,7 +86,7 @@ func TestAReviewerThatWasDownIsNotSentWhatHasGoneMeanwhile(t *testing.T) {
 	}
 }
 
-func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
+func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			streamThenStall(w, r)
@@ -111,7 +111,7 @@ func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
 	wantContains(t, "the ledger", a.callOK(t, "ann", "Consents.History", `{"purpose":"assistants"}`), "First Ltd", "Second Ltd")
 }
 
-func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
+func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	tribe, day := w.createHarbourTribe(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
 	const meetup = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`

@@ -7,7 +7,7 @@ import (
 	"kith/internal/llm/fake"
 )
 
-func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.T) {
+func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 	a := newAssistantFixture(t, fake.New())
 	a.createConversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
 	tribe := a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
@@ -36,7 +36,7 @@ func TestAModelSeesRecommendationsOnlyAsTheirAuthorsAndTheAskerAllow(t *testing.
 	wantContains(t, "what has left of chosen posts", a.lastModelInput(), "open day", "!for members")
 }
 
-func TestInterestsAndTribesThatTheRulesForbidDoNotLeave(t *testing.T) {
+func TestAssistants_OmitForbiddenInterestsAndTribes(t *testing.T) {
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
 	a.consent(t, "ann", "recommendations")
 	a.consent(t, "ann", "interests")

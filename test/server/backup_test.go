@@ -36,7 +36,7 @@ func (s *testServer) epoch(t *testing.T, conversation json.Number) string {
 
 // A backup is taken while people talk. What is made of it has everything that was
 // acknowledged before, no holes, and another epoch.
-func TestABackupUnderLoadIsRestored(t *testing.T) {
+func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	conversation := s.OpenDirect(t)
 	const talkers, before = 3, 10
@@ -106,7 +106,7 @@ func TestABackupUnderLoadIsRestored(t *testing.T) {
 }
 
 // Whatever the shell thinks of new files, and whatever was there before.
-func TestMessagesAreForTheirServersUserAlone(t *testing.T) {
+func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0))
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
@@ -131,7 +131,7 @@ func TestMessagesAreForTheirServersUserAlone(t *testing.T) {
 	}
 }
 
-func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
+func TestBackup_FailureIsReportedUntilSuccess(t *testing.T) {
 	backups, mount := unmountedDir(t)
 	s := startServer(t, t.TempDir(), "operator.backup_dir="+backups)
 	backup := &cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}
@@ -147,7 +147,7 @@ func TestAFailedBackupIsReportedUntilOneSucceeds(t *testing.T) {
 	}
 }
 
-func TestWhoSignedUpAfterTheBackupGetsNoAccountWithoutCredentials(t *testing.T) {
+func TestBackup_RestoreRejectsTokenOfLaterSignUp(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`

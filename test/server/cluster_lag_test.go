@@ -63,7 +63,7 @@ func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 	return a, c, lag
 }
 
-func TestADeviceThatWasSignedOutDoesNothingThroughANodeThatIsBehind(t *testing.T) {
+func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 	a, c, lag := startClusterWithLag(t)
 	id := a.OpenDirect(t)
 	in, _ := id.Int64() // It is a number.
@@ -86,7 +86,7 @@ func TestADeviceThatWasSignedOutDoesNothingThroughANodeThatIsBehind(t *testing.T
 	}
 }
 
-func TestANodeThatHasMissedADeletionDeletesTheFileWhenItIsBack(t *testing.T) {
+func TestClusterFiles_MissedDeletionIsApplied(t *testing.T) {
 	a, c, lag := startClusterWithLag(t)
 	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
@@ -99,7 +99,7 @@ func TestANodeThatHasMissedADeletionDeletesTheFileWhenItIsBack(t *testing.T) {
 	awaitObjects(t, c.Config.FilesDir())
 }
 
-func TestAnUploadThatAnotherNodeHasCompletedKeepsItsBytes(t *testing.T) {
+func TestClusterFiles_CompletedUploadIsNotOverwritten(t *testing.T) {
 	a, b, c := startCluster(t)
 	file := randomBytes(4000)
 	other := bytes.Clone(file)
@@ -123,7 +123,7 @@ func partialUploads(t *testing.T, s *testServer) []string {
 	return found
 }
 
-func TestANodeThatWasCutOffCountsOnlyWhenItHasItsFiles(t *testing.T) {
+func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 	a, c, lag := startClusterWithLag(t)
 	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
@@ -141,7 +141,7 @@ func TestANodeThatWasCutOffCountsOnlyWhenItHasItsFiles(t *testing.T) {
 	})
 }
 
-func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
+func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 	a, b, c := startCluster(t)
 	var letters []string
 	for i := range 8 { // The others are asked in any order.
@@ -161,7 +161,7 @@ func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
 	servertest.Eventually(t, "the warning ends", func() bool { return a.Files.LossWarning() == nil })
 }
 
-func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {
+func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
@@ -175,7 +175,7 @@ func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {
 	servertest.Eventually(t, "it says that it lacks files", func() bool { return !hasFiles() })
 }
 
-func TestACheckOrADownloadRepairsAnObjectThatIsMissingOrTooLong(t *testing.T) {
+func TestClusterFiles_CheckOrDownloadRepairsObject(t *testing.T) {
 	a, b, c := startCluster(t)
 	ann := a.clientFor(t, "ann")
 	ref := ann.upload([]byte("dear bob"), "")
@@ -195,7 +195,7 @@ func TestACheckOrADownloadRepairsAnObjectThatIsMissingOrTooLong(t *testing.T) {
 	}
 }
 
-func TestNodesThatHaveAllMovedFindEachOther(t *testing.T) {
+func TestCluster_SurvivesChangeOfAllAddresses(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, bytes.Repeat([]byte("0123456789abcdef"), 4), 0o600))

@@ -55,7 +55,7 @@ func copyDir(t *testing.T, dir string) string {
 	return to
 }
 
-func TestFoldersThatCannotBeAMemberAreRefused(t *testing.T) {
+func TestClusterJoin_RejectsInvalidDataDirs(t *testing.T) {
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	c.Close(t)
@@ -91,7 +91,7 @@ func TestFoldersThatCannotBeAMemberAreRefused(t *testing.T) {
 	a.wantEqualStores(t, 3)
 }
 
-func TestAWipedNodeWithTheSettingsOfItsInvitationServesNoEmptyStore(t *testing.T) {
+func TestClusterJoin_WipedNodeServesNoEmptyStore(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	var advice bytes.Buffer
@@ -111,7 +111,7 @@ func TestAWipedNodeWithTheSettingsOfItsInvitationServesNoEmptyStore(t *testing.T
 	servertest.WantError(t, "a folder that has failed to join", err, "would serve an empty one")
 }
 
-func TestANodeOfAnotherClusterAtAnOldAddressIsNotHeard(t *testing.T) {
+func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
 	a, _, c := startCluster(t)
 	other := startNode(t, t.TempDir(), "c")
 	other.invite(t)
@@ -127,7 +127,7 @@ func TestANodeOfAnotherClusterAtAnOldAddressIsNotHeard(t *testing.T) {
 }
 
 // With c away for the purge, a drops its log. Then b goes, so that c has to get its copy without a leader.
-func TestANodeThatIsTooFarBehindFetchesACopy(t *testing.T) {
+func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -145,7 +145,7 @@ func TestANodeThatIsTooFarBehindFetchesACopy(t *testing.T) {
 	a.wantEqualStores(t, 2)
 }
 
-func TestOneNodeGoesOnWhenTwoAreLostForEver(t *testing.T) {
+func TestClusterRecover_ContinuesWithOneNode(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -165,7 +165,7 @@ func TestOneNodeGoesOnWhenTwoAreLostForEver(t *testing.T) {
 	c.wantEqualStores(t, 3)
 }
 
-func TestNodesAreRemovedAndTheirVotesGoToOthers(t *testing.T) {
+func TestClusterRemove_ReassignsVotes(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	d := startNode(t, t.TempDir(), "d", b.invite(t)...).awaitReady(t)
@@ -181,7 +181,7 @@ func TestNodesAreRemovedAndTheirVotesGoToOthers(t *testing.T) {
 	servertest.WantError(t, "to remove a node that is needed", d.Host.Remove("b"), "add a node first")
 }
 
-func TestNoNodeIsRemovedThatIsNeededSinceAMoment(t *testing.T) {
+func TestClusterRemove_KeepsQuorumRightAfterNodeLoss(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t) // Its last pulse is still fresh.
@@ -191,7 +191,7 @@ func TestNoNodeIsRemovedThatIsNeededSinceAMoment(t *testing.T) {
 	}
 }
 
-func TestABackupOfAFollowerBecomesASingleServer(t *testing.T) {
+func TestCluster_FollowerBackupRestoresAsSingleServer(t *testing.T) {
 	a, b, _ := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -207,7 +207,7 @@ func TestABackupOfAFollowerBecomesASingleServer(t *testing.T) {
 	awaitObjects(t, s.Config.FilesDir(), "dear bob")
 }
 
-func TestNodesWithOneSecretFindEachOtherAndGetANewTenant(t *testing.T) {
+func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, randomBytes(32), 0o600))
@@ -241,7 +241,7 @@ func (s *testServer) setContract(t *testing.T, contract int) {
 }
 
 // To a cluster with the contract 0, all methods are new. An upgrade between two programs is tested in docs/example.
-func TestNewMethodsWaitForTheLastNode(t *testing.T) {
+func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.wantEqualStores(t, 3)
 	for _, s := range []*testServer{a, b, c} {
@@ -265,7 +265,7 @@ func TestNewMethodsWaitForTheLastNode(t *testing.T) {
 	servertest.WantError(t, "an older program", err, "use the newer one")
 }
 
-func TestAFolderOfAnotherClusterThanTheSettingsNameIsRefused(t *testing.T) {
+func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
 	a, other, secret := startNode(t, t.TempDir(), "a"), startNode(t, t.TempDir(), "b"), filepath.Join(t.TempDir(), "secret")
 	own := other.invite(t)
 	other.Close(t)
@@ -277,14 +277,14 @@ func TestAFolderOfAnotherClusterThanTheSettingsNameIsRefused(t *testing.T) {
 	other.restart(t, own...).awaitReady(t)
 }
 
-func TestTheStatusDoesNotCountOnANodeThatHasJustStopped(t *testing.T) {
+func TestClusterStatus_ExcludesJustStoppedNode(t *testing.T) {
 	a, _, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
 	servertest.WantError(t, "the status", (&cli.ClusterStatusCmd{ClusterFlags: a.clusterFlags()}).Execute(io.Discard), "no node can be spared")
 }
 
-func TestLostNodesThatReturnAfterARecoveryEnd(t *testing.T) {
+func TestClusterRecover_StopsReturningNodes(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	for _, s := range []*testServer{b, c, a} {
@@ -298,7 +298,7 @@ func TestLostNodesThatReturnAfterARecoveryEnd(t *testing.T) {
 }
 
 // As after a restore, the last cluster has the key of the lost nodes, and does not know them.
-func TestBothSidesWarnIfTwoClustersHaveOneKey(t *testing.T) {
+func TestClusterStatus_WarnsOfTwoClustersWithOneKey(t *testing.T) {
 	a, b, c := startCluster(t)
 	b.Close(t)
 	c.Close(t)
@@ -312,7 +312,7 @@ func TestBothSidesWarnIfTwoClustersHaveOneKey(t *testing.T) {
 	}
 }
 
-func TestANodeThatRemovesItselfShowsNoOldStatus(t *testing.T) {
+func TestClusterRemove_SelfShowsNoStaleStatus(t *testing.T) {
 	a, b, _ := startCluster(t)
 	a.makeLeader(t)
 	var out strings.Builder
@@ -321,7 +321,7 @@ func TestANodeThatRemovesItselfShowsNoOldStatus(t *testing.T) {
 	_ = b.awaitFailure(t)
 }
 
-func TestNodesThatAreRemovedLeaveTheirFiles(t *testing.T) {
+func TestClusterRemove_HandsOverFiles(t *testing.T) {
 	a, b, c := startCluster(t)
 	c.makeLeader(t)
 	a.Upload(t, "ann", "letter", "dear bob")
@@ -335,7 +335,7 @@ func TestNodesThatAreRemovedLeaveTheirFiles(t *testing.T) {
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 }
 
-func TestARestoreTakesTheErasuresThatOnlyAnotherNodeKnows(t *testing.T) {
+func TestCluster_RestoreMergesErasuresOfOtherNode(t *testing.T) {
 	s, other := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "erased.txt")
 	backup, _ := s.backUp(t, "nightly")
 	to, erased := s.newDataDirWithKeys(t), datadir.Erasure{At: 1, User: 7, Tenant: "demo"}

@@ -28,7 +28,7 @@ func (l *tcpDevice) wantNumbered(t *testing.T, s *testServer, sent int) {
 	}
 }
 
-func TestAServerGrowsAndChangesItsLeaderWhilePeopleTalk(t *testing.T) {
+func TestCluster_GrowsAndChangesLeaderUnderLoad(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	id := a.OpenDirect(t)
@@ -55,7 +55,7 @@ func TestAServerGrowsAndChangesItsLeaderWhilePeopleTalk(t *testing.T) {
 	a.wantEqualStores(t, 3)
 }
 
-func TestEveryNodeServesEverything(t *testing.T) {
+func TestCluster_EveryNodeServesEveryFeature(t *testing.T) {
 	hook, provider := newWebhookEndpoint(t), httptest.NewServer(slowModel())
 	t.Cleanup(provider.Close)
 	a, b, c := startCluster(t, append(hook.settings, "assistants.ask.url="+provider.URL+"/v1", "assistants.ask.model=small")...)
@@ -153,7 +153,7 @@ func checkFilesAcrossNodes(t *testing.T, a, b, c *testServer, in json.Number) {
 	}
 }
 
-func TestAFileOutlivesTheNodeThatTookIt(t *testing.T) {
+func TestClusterFiles_SurviveLossOfUploadNode(t *testing.T) {
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	c.Close(t)
@@ -164,7 +164,7 @@ func TestAFileOutlivesTheNodeThatTookIt(t *testing.T) {
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
 }
 
-func TestNoNodeKeepsWhatAnErasedPersonWrote(t *testing.T) {
+func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := b.writeCanaries(t)
@@ -192,7 +192,7 @@ func TestNoNodeKeepsWhatAnErasedPersonWrote(t *testing.T) {
 	}
 }
 
-func TestANodeWithoutAMajoritySendsItsClientsAway(t *testing.T) {
+func TestCluster_NodeWithoutQuorumDisconnectsClients(t *testing.T) {
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	ann := a.connect(t, "ann", "phone")
@@ -220,7 +220,7 @@ type skewedClock struct {
 
 func (c skewedClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
 
-func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
+func TestCluster_NodeWithSkewedClockDoesNotLead(t *testing.T) {
 	a, _, c := startCluster(t)
 	id := a.OpenDirect(t)
 	for _, by := range []time.Duration{59 * time.Minute, -25 * time.Hour} {
@@ -244,7 +244,7 @@ func TestANodeWithAWrongClockServesTheRightTimeAndDoesNotLead(t *testing.T) {
 	}
 }
 
-func TestWritingGoesOnWhileAMajorityHasRoom(t *testing.T) {
+func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
 	const full = "storage.min_free_bytes=1024GiB"
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)

@@ -27,7 +27,7 @@ func stallJoinRequest(t *testing.T, address string) net.Conn {
 	return c
 }
 
-func TestStrangersAtTheClusterPortKeepNoNodeOut(t *testing.T) {
+func TestClusterJoin_SurvivesUnauthenticatedFlood(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, t.TempDir(), "a")
 	join := a.invite(t)

@@ -9,7 +9,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAPieceThatWasNotAcknowledgedEndsInNoFile(t *testing.T) {
+func TestClusterFiles_DiscardUnacknowledgedChunk(t *testing.T) {
 	a, b, c := startCluster(t)
 	const half = 100 << 10
 	refused := func(p httpClient, ref string, offset int) {

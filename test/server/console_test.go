@@ -101,7 +101,7 @@ func (p *consoleClient) await(path, text string) {
 	}
 }
 
-func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
+func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	p := s.openConsole(t)
 	refused := func(path, body string, fields ...string) {
@@ -122,7 +122,7 @@ func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
 	refused("/console/../debug/pprof/heap", "")
 }
 
-func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
+func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	talk, p := s.OpenDirect(t), s.openConsole(t)
 	s.setFailingWebhook(t)
@@ -165,7 +165,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	}
 }
 
-func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
+func TestConsole_ShowsEffectiveSettings(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	next := s.Config
 	demo := next.Tenants["demo"]
@@ -190,7 +190,7 @@ func TestTheConsoleShowsTheSettingsThatAreInEffect(t *testing.T) {
 	}
 }
 
-func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
+func TestConsole_ReportsReloadProblems(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
 	next := s.Config
 	demo := next.Tenants["demo"]
@@ -204,7 +204,7 @@ func TestTheConsoleSaysWhatHasGoneWrongSilently(t *testing.T) {
 	}
 }
 
-func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
+func TestConsole_WarnsOfDataThatOutlastsErasure(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	p, backup := s.openConsole(t), filepath.Join(s.BackupDir, "old")
 	for _, c := range []struct {
@@ -221,7 +221,7 @@ func TestTheConsoleWarnsOfWhatOutlastsAnErasure(t *testing.T) {
 	}
 }
 
-func TestTheConsoleActsOnlyOnWhatWasNamed(t *testing.T) {
+func TestConsole_RequiresExactTarget(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
 	p := s.openConsole(t)
@@ -257,7 +257,7 @@ func startWithAccounts(t testing.TB, people int) *testServer {
 	return startServer(t, s.Dir, "storage.cache_bytes=64MiB")
 }
 
-func TestPagesAndPiecesHaveEverybodyOnce(t *testing.T) {
+func TestConsole_PagingAndCountingCoverEachUserOnce(t *testing.T) {
 	const people = 1300
 	s := startWithAccounts(t, people)
 	p, seen, items := s.openConsole(t), map[string]bool{}, 0

@@ -18,7 +18,7 @@ import (
 
 // These tests break what lies beside the store: the files of people, backups, and copies that are restored from them.
 
-func TestAServerDoesNotStartWithoutTheDiskOfItsFiles(t *testing.T) {
+func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 	disk, away := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "away")
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	ref := s.Upload(t, "ann", "a", "letter")
@@ -39,7 +39,7 @@ func TestAServerDoesNotStartWithoutTheDiskOfItsFiles(t *testing.T) {
 	}
 }
 
-func TestAFileThatTheDiskHasChangedIsNamedAndNotPassedOn(t *testing.T) {
+func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), randomBytes(200_000)
 	ann := s.clientFor(t, "ann")
 	path := "/v1/files/" + ann.upload(file, "")
@@ -71,7 +71,7 @@ func TestAFileThatTheDiskHasChangedIsNamedAndNotPassedOn(t *testing.T) {
 	}
 }
 
-func TestACheckThatReadsFindsAChangedFileBeforeAnybodyFetchesIt(t *testing.T) {
+func TestFilesCheck_ReadFindsCorruptFile(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.Upload(t, "ann", "a", "letter")
 	s.Upload(t, "ann", "b", "another")
@@ -88,7 +88,7 @@ func TestACheckThatReadsFindsAChangedFileBeforeAnybodyFetchesIt(t *testing.T) {
 	}
 }
 
-func TestAStartDeletesAnObjectWhoseEventNoFollowerHasAnyMore(t *testing.T) {
+func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 	disk := t.TempDir()
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	s.Upload(t, "ann", "a", "letter")
@@ -105,7 +105,7 @@ func TestAStartDeletesAnObjectWhoseEventNoFollowerHasAnyMore(t *testing.T) {
 	awaitObjects(t, disk)
 }
 
-func TestAStartDeletesTheUploadsThatAreNotUnfinished(t *testing.T) {
+func TestDataDir_StartDeletesOrphanUploads(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), randomBytes(1000)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -121,7 +121,7 @@ func TestAStartDeletesTheUploadsThatAreNotUnfinished(t *testing.T) {
 	ann.wantFile("/v1/files/"+ref, file)
 }
 
-func TestAfterARestoreTheScannerHearsNothingOfSomebodyErased(t *testing.T) {
+func TestDataDir_RestoreSendsNoErasedFileToScanner(t *testing.T) {
 	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // Only then does the context end with the connection.
 		<-r.Context().Done()
@@ -140,7 +140,7 @@ func TestAfterARestoreTheScannerHearsNothingOfSomebodyErased(t *testing.T) {
 	}
 }
 
-func TestAStartDeletesWhatACrashHasLeftOfABackup(t *testing.T) {
+func TestDataDir_StartDeletesPartialBackup(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	backup, _ := s.backUp(t, "half")
 	s.Close(t)
@@ -151,7 +151,7 @@ func TestAStartDeletesWhatACrashHasLeftOfABackup(t *testing.T) {
 	}
 }
 
-func TestARehearsalChangesNothingOutsideOfItsFolder(t *testing.T) {
+func TestDataDir_RehearsalHasNoOutsideEffects(t *testing.T) {
 	h, shared, backups := newWebhookEndpoint(t), t.TempDir(), t.TempDir()
 	settings := []string{"files.dir=" + shared, "operator.backup_dir=" + backups}
 	s := startServer(t, t.TempDir(), settings...)

@@ -12,7 +12,7 @@ import (
 	"kith/internal/datadir"
 )
 
-func TestABackupIsRestoredInPlace(t *testing.T) {
+func TestDataDir_RestoresInPlace(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
 	must(t, os.Mkdir(filepath.Join(p.Dir, "certificates"), 0o700))
@@ -23,7 +23,7 @@ func TestABackupIsRestoredInPlace(t *testing.T) {
 	}
 }
 
-func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
+func TestDataDir_RefusesMissingStore(t *testing.T) {
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	must(t, os.RemoveAll(filepath.Join(dir, datadir.Store)))
@@ -32,7 +32,7 @@ func TestALostStoreIsNotReplacedByAnEmptyOne(t *testing.T) {
 	}
 }
 
-func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
+func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": auth.MakeOwnKey} {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
@@ -52,7 +52,7 @@ func TestAKeyChangesOnlyIfTheOperatorSaysSo(t *testing.T) {
 	}
 }
 
-func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
+func TestDataDir_OnlyRestoreChangesRestoreTime(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(filepath.Join(p.Dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
 	s := startServer(t, p.Dir)
@@ -65,13 +65,13 @@ func TestOnlyARestoreChangesSinceWhenAStoreIsServed(t *testing.T) {
 	}
 }
 
-func TestABackupIsNoDataFolder(t *testing.T) {
+func TestDataDir_RefusesBackup(t *testing.T) {
 	if _, err := tryStartServer(t, eraseAfterBackup(t).backup); err == nil || !strings.Contains(err.Error(), "kith restore") {
 		t.Errorf("the start: %v, want a refusal that says what to do", err)
 	}
 }
 
-func TestARestoreDoesNotSignEverybodyOutUnasked(t *testing.T) {
+func TestDataDir_RefusesRestoreWithoutKeys(t *testing.T) {
 	p := eraseAfterBackup(t)
 	for _, from := range []string{p.backup, p.Dir} {
 		data := t.TempDir()

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestTheDocumentationFollowsTheConfiguration(t *testing.T) {
+func TestDocs_ReflectConfiguration(t *testing.T) {
 	const harmless = "data-development"
 	for _, c := range []struct{ setting, has, lacks string }{
 		{"web=false", harmless, "demo"},

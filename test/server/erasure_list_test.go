@@ -76,7 +76,7 @@ func (s *testServer) awaitListNotice(t *testing.T, want bool) {
 	}
 }
 
-func TestARestoreThatFailsAtTheListLeavesNoStore(t *testing.T) {
+func TestErasureList_FailedRestoreLeavesNoStore(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(p.list, []byte("junk\n"), 0o600))
 	for _, salvage := range []bool{false, true} {
@@ -88,7 +88,7 @@ func TestARestoreThatFailsAtTheListLeavesNoStore(t *testing.T) {
 	}
 }
 
-func TestAnyDamageToTheListIsFound(t *testing.T) {
+func TestErasureList_DetectsAnyCorruption(t *testing.T) {
 	p := eraseAfterBackup(t)
 	whole := servertest.ReadFile(t, p.list)
 	damaged := [][]byte{make([]byte, len(whole))}
@@ -114,7 +114,7 @@ func TestAnyDamageToTheListIsFound(t *testing.T) {
 	restoreAndWantErased(t, p.backup, t.TempDir())
 }
 
-func TestALostListIsWrittenAgain(t *testing.T) {
+func TestErasureList_IsRewrittenIfLost(t *testing.T) {
 	p := eraseAfterBackup(t)
 	must(t, os.Remove(p.list))
 	s := startServer(t, p.Dir, p.setting)
@@ -124,7 +124,7 @@ func TestALostListIsWrittenAgain(t *testing.T) {
 	restoreAndWantErased(t, p.backup, t.TempDir())
 }
 
-func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
+func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
 	p := eraseAfterBackup(t)
 	for _, from := range []string{p.backup, p.Dir} {
 		backups := t.TempDir()
@@ -135,12 +135,12 @@ func TestTheListMovesToANewMachineUnchanged(t *testing.T) {
 	}
 }
 
-func TestARestoredServerStartsThoughBackupsCannotBeWritten(t *testing.T) {
+func TestErasureList_UnwritableBackupDirAllowsStart(t *testing.T) {
 	backups, _ := unmountedDir(t)
 	restoreAndWantErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
 }
 
-func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
+func TestErasureList_IsFoundByAnyBackupPath(t *testing.T) {
 	p := eraseAfterBackup(t)
 	link := filepath.Join(t.TempDir(), "latest")
 	must(t, os.Symlink(p.backup, link))
@@ -149,12 +149,12 @@ func TestTheListIsFoundHoweverTheBackupIsNamed(t *testing.T) {
 	restoreAndWantErased(t, ".", t.TempDir())
 }
 
-func TestTheListOfAnotherStoreErasesNobody(t *testing.T) {
+func TestErasureList_OfAnotherStoreErasesNobody(t *testing.T) {
 	startServer(t, t.TempDir(), eraseAfterBackup(t).setting).OpenDirect(t)
 }
 
 // An erasure asks again if the disk is too slow. The answer must not need the disk then.
-func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
+func TestErasureList_RetryDoesNotWaitForDisk(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for range 2 {
 		q := &entity.PendingAsk{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
@@ -167,7 +167,7 @@ func TestAnErasureThatAsksAgainDoesNotWaitAgain(t *testing.T) {
 	}
 }
 
-func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
+func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
 	const messages = 200
 	h := newWebhookEndpoint(t)
 	h.down.Store(true)
@@ -189,7 +189,7 @@ func TestAWebhookGetsNothingThatIsErasedAgain(t *testing.T) {
 }
 
 // All people are in one shard, so that no rows of the server itself are between theirs.
-func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
+func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var list []byte
 	for i, people := 0, 0; people < 400; i++ {
@@ -208,7 +208,7 @@ func TestABadBlockWithListedPeopleDoesNotStopTheStart(t *testing.T) {
 	}
 }
 
-func TestAnErasureThatCannotBeListedIsReportedUntilItIs(t *testing.T) {
+func TestErasureList_WriteFailureIsReportedUntilFixed(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	backups, mount := unmountedDir(t)

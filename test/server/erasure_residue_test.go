@@ -95,7 +95,7 @@ func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
 	s.Close(t)
 }
 
-func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
+func TestErasure_LeavesNoResidue(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		s.writeCanaries(t)
@@ -125,7 +125,7 @@ func TestNoFileHasWhatAnErasedPersonWrote(t *testing.T) {
 	}
 }
 
-func TestNoFileHasARevokedMessageAfterADay(t *testing.T) {
+func TestErasure_PurgesRevokedMessageAfterOneDay(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	id := s.OpenDirect(t)
 	seq := s.SendText(t, "ann", id, "canary-word")
@@ -145,7 +145,7 @@ func (s *testServer) annAsSeenByBob(t *testing.T) string {
 }
 
 // The whole data folder is lost after the erasure; only the folder for backups is left.
-func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
+func TestErasure_SurvivesRestore(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	id := s.writeCanaries(t)
 	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
@@ -176,7 +176,7 @@ func TestABackupDoesNotBringBackAnErasedPerson(t *testing.T) {
 }
 
 // A copy of the data folder is a backup, too, if the folder for backups is not in it.
-func TestACopiedDataFolderDoesNotBringBackAnErasedPerson(t *testing.T) {
+func TestErasure_SurvivesCopiedDataDir(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.writeCanaries(t)
 	s.Close(t)

@@ -123,7 +123,7 @@ func namesIn(all map[string]string, folder string) string {
 	return strings.Join(names, " ")
 }
 
-func TestACopyHasAllFilesOfItsPerson(t *testing.T) {
+func TestExport_IncludesOwnFiles(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "sent.txt")
@@ -145,7 +145,7 @@ func TestACopyHasAllFilesOfItsPerson(t *testing.T) {
 	}
 }
 
-func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
+func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ab, nothing := s.OpenDirect(t), &struct{}{}
 	joined := func(method, request string) json.Number {
@@ -192,7 +192,7 @@ func TestACopyHasTheFilesOfOthersThatItsPersonMayFetch(t *testing.T) {
 	}
 }
 
-func TestACopyHasNoFileOfOthersThatWaitsForTheScanner(t *testing.T) {
+func TestExport_OmitsUnscannedReceivedFiles(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url=http://127.0.0.1:1/")
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "bob", ab, "held")
@@ -201,7 +201,7 @@ func TestACopyHasNoFileOfOthersThatWaitsForTheScanner(t *testing.T) {
 	}
 }
 
-func TestACopyFailsWhileTheStoreOfFilesIsDown(t *testing.T) {
+func TestExport_FailsDuringFileStoreOutage(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.sendDocument(t, "bob", s.OpenDirect(t), "letter")
 	must(t, os.RemoveAll(filepath.Join(s.Config.FilesDir(), datadir.Objects)))
@@ -229,7 +229,7 @@ func (d *slowWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
+func TestExport_AbortsMidFile(t *testing.T) {
 	const size = 16 << 20
 	for _, what := range []string{"stop", "sign-out", "erasure"} {
 		s := startServer(t, t.TempDir())
@@ -251,7 +251,7 @@ func TestACopyEndsInTheMiddleOfAFile(t *testing.T) {
 	}
 }
 
-func TestACopyForASuspendedPersonHasTheFiles(t *testing.T) {
+func TestExport_IncludesFilesOfSuspendedUser(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "own")

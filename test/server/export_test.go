@@ -49,7 +49,7 @@ func unzip(t *testing.T, file []byte) string {
 	return all.String()
 }
 
-func TestPeopleDownloadTheirData(t *testing.T) {
+func TestExport_ByUser(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
 	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
@@ -68,7 +68,7 @@ func TestPeopleDownloadTheirData(t *testing.T) {
 
 // The operator gets a copy for an authority or for somebody who has no device. The log says so, and
 // says nothing of what is in it.
-func TestAnExportHasMoreFilesThanOnePage(t *testing.T) {
+func TestExport_PagesThroughFiles(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.page_items=10")
 	ann := s.clientFor(t, "ann")
 	for i := range 11 {
@@ -80,7 +80,7 @@ func TestAnExportHasMoreFilesThanOnePage(t *testing.T) {
 	}
 }
 
-func TestAnOperatorExportsAPerson(t *testing.T) {
+func TestExport_ByOperator(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var log bytes.Buffer
 	s.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -114,7 +114,7 @@ func TestAnOperatorExportsAPerson(t *testing.T) {
 }
 
 // Nobody gets a file that looks whole: neither the person nor the operator.
-func TestAnErasureEndsDownloads(t *testing.T) {
+func TestExport_EndsOnErasure(t *testing.T) {
 	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
 		"the person": func(s *testServer, to io.Writer, who entity.Caller) error {
 			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })

@@ -49,7 +49,7 @@ func awaitObjects(t *testing.T, dir string, want ...string) {
 	}
 }
 
-func TestFilesAreRestoredWithTheirRows(t *testing.T) {
+func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 	old := t.TempDir()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+old)
 	ref := s.sendDocument(t, "ann", s.OpenDirect(t), "letter")
@@ -88,7 +88,7 @@ func TestFilesAreRestoredWithTheirRows(t *testing.T) {
 }
 
 // Each upload replaces an equal one, whose object is deleted within milliseconds.
-func TestNoObjectIsMissedWhileEqualOnesTakeItsPlace(t *testing.T) {
+func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	var over atomic.Bool
 	var uploading sync.WaitGroup
@@ -125,7 +125,7 @@ func TestNoObjectIsMissedWhileEqualOnesTakeItsPlace(t *testing.T) {
 	}
 }
 
-func TestTheFilesOfAnErasedPersonAreDeletedAfterARestore(t *testing.T) {
+func TestFilesBackup_RestoreDeletesFilesOfErasedUser(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "of ann")
@@ -140,7 +140,7 @@ func TestTheFilesOfAnErasedPersonAreDeletedAfterARestore(t *testing.T) {
 	awaitObjects(t, startServer(t, data).Config.FilesDir(), "of bob")
 }
 
-func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
+func TestFilesBackup_OmitsOrphansAndReportsLosses(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.Upload(t, "ann", "a", "kept")
 	s.Upload(t, "ann", "b", "lost")
@@ -153,7 +153,7 @@ func TestABackupHasOnlyTheObjectsOfItsRowsAndSaysWhatIsLost(t *testing.T) {
 	}
 }
 
-func TestVerifyAndRestoreRefuseABackupThatHasLostFiles(t *testing.T) {
+func TestFilesBackup_VerifyAndRestoreRejectMissingFiles(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+t.TempDir())
 	s.Upload(t, "ann", "a", "kept")
 	s.Upload(t, "ann", "b", "harmed")
@@ -204,7 +204,7 @@ func (s *testServer) addOrphanObject(t *testing.T, object, content string, age t
 	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())[content], time.Time{}, time.Now().Add(-age)))
 }
 
-func TestWithS3ABackupHasNoObjectsAndACheckFindsWhatHasChangedSince(t *testing.T) {
+func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 	bucket := objectstest.NewServer(t)
 	c := bucket.Config
 	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}

@@ -20,7 +20,7 @@ import (
 	"kith/storage"
 )
 
-func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
+func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for _, content := range []string{"fine", "missing", "truncated"} {
 		s.Upload(t, "ann", content, content)
@@ -63,7 +63,7 @@ func TestACheckFindsMissingTruncatedAndUnnamedObjects(t *testing.T) {
 	}
 }
 
-func TestACheckRightAfterARestoreFindsTheLatestUploads(t *testing.T) {
+func TestFilesCheck_FindsRecentOrphansAfterRestore(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.Upload(t, "ann", "a", "early")
 	backup, _ := s.backUp(t, "now")
@@ -96,7 +96,7 @@ func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write)
 }
 
 // A salvage may lose the shelves, and a tell to one may become a dead letter.
-func TestACheckKeepsNeededObjectsThatNoShelfHas(t *testing.T) {
+func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ref := s.Upload(t, "ann", "letter", "without a shelf")
 	s.AwaitSettled()

@@ -46,7 +46,7 @@ func (p httpClient) link(f attachment) string {
 	return p.call("Files.Link", `{"file":{"ref":%q,"conversation_id":%s,"seq":%s}}`, f.ref, f.conversation, f.seq).Field("path")
 }
 
-func TestAPictureLosesItsMetadataAndGetsThumbnails(t *testing.T) {
+func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	photo := ann.sendFile(s.createGroup(t), "image", ann.upload(jpegWithMetadata(t, "where ann lives"), "filename=at-the-clinic.jpg"))
@@ -67,7 +67,7 @@ func TestAPictureLosesItsMetadataAndGetsThumbnails(t *testing.T) {
 	}
 }
 
-func TestRanges(t *testing.T) {
+func TestDownloads_Ranges(t *testing.T) {
 	ann := startServer(t, t.TempDir()).clientFor(t, "ann")
 	path := "/v1/files/" + ann.upload([]byte("0123456789"), "")
 	for field, want := range map[string]string{
@@ -85,7 +85,7 @@ func TestRanges(t *testing.T) {
 	}
 }
 
-func TestADownloadEndsWithTheRightToIt(t *testing.T) {
+func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(48<<20) // More than the buffers of the kernel.
 	ann, bob, cat := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.clientFor(t, "cat")
@@ -123,7 +123,7 @@ func TestADownloadEndsWithTheRightToIt(t *testing.T) {
 	s.awaitFileCount(t, 0) // With its last message.
 }
 
-func TestAPausedDownloadDoesNotHoldUpAStop(t *testing.T) {
+func TestDownloads_DoNotDelayShutdown(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	paused := ann.open("GET", "/v1/files/"+ann.upload(randomBytes(32<<20), ""), nil)
@@ -138,7 +138,7 @@ func TestAPausedDownloadDoesNotHoldUpAStop(t *testing.T) {
 	must(t, paused.Body.Close())
 }
 
-func TestALinkOpensOnlyItsFile(t *testing.T) {
+func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	club := s.createGroup(t)
@@ -151,7 +151,7 @@ func TestALinkOpensOnlyItsFile(t *testing.T) {
 	s.clientFor(t, "dan").request("POST", "/v1/Files.Link", []byte(`{"file":{"ref":"`+one.ref+`"}}`), "Content-Type", "application/json").Want(t, 404, "")
 }
 
-func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
+func TestDownloads_LinkDoesNotUseCreatorsRateLimit(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("one"), "")))
@@ -167,7 +167,7 @@ func TestWhoHasALinkDoesNotLockOutItsMaker(t *testing.T) {
 	}
 }
 
-func TestWhoHasALinkDoesNotTakeTheTransfersOfItsMaker(t *testing.T) {
+func TestDownloads_LinkDoesNotUseCreatorsTransfers(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload(randomBytes(16<<20), "")))
@@ -180,7 +180,7 @@ func TestWhoHasALinkDoesNotTakeTheTransfersOfItsMaker(t *testing.T) {
 	nobody.request("GET", other, nil).Want(t, 200, "one more")
 }
 
-func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
+func TestDownloads_DuplicatesShareAndRepairOneObject(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), randomBytes(1000)
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	hers := ann.upload(file, "")
@@ -205,7 +205,7 @@ func TestEqualFilesAreStoredOnceAndMendEachOther(t *testing.T) {
 	s.awaitFileCount(t, 0)
 }
 
-func TestAScannerHoldsAFileBackUntilItAnswers(t *testing.T) {
+func TestDownloads_WaitForScanner(t *testing.T) {
 	t.Parallel()
 	var decided atomic.Bool
 	scanner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

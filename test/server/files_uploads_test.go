@@ -93,7 +93,7 @@ func (s *testServer) awaitFileCount(t *testing.T, n int) {
 	servertest.Eventually(t, fmt.Sprint("the disk has ", n, " files"), func() bool { return len(filesIn(s.Config.FilesDir())) == n })
 }
 
-func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
+func TestUploads_Resume(t *testing.T) {
 	dir, file := t.TempDir(), randomBytes(1<<20)
 	s := startServer(t, dir)
 	ann := s.clientFor(t, "ann")
@@ -127,7 +127,7 @@ func TestAnUploadGoesOnWhereItBroke(t *testing.T) {
 	s.awaitFileCount(t, 1)
 }
 
-func TestAnUploadThatStandsStillIsAnsweredAndCanGoOn(t *testing.T) {
+func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 	t.Parallel() // It waits for half a minute.
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
@@ -144,7 +144,7 @@ func TestAnUploadThatStandsStillIsAnsweredAndCanGoOn(t *testing.T) {
 	ann.wantFile("/v1/files/"+ref, file)
 }
 
-func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
+func TestUploads_RestartIfBytesAreLost(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -156,7 +156,7 @@ func TestAnUploadWhoseBytesAreLostBeginsAgain(t *testing.T) {
 	ann.wantFile("/v1/files/"+ref, file)
 }
 
-func TestARepeatedPostGoesOnWithItsUpload(t *testing.T) {
+func TestUploads_RepeatedPostResumes(t *testing.T) {
 	ann, file := startServer(t, t.TempDir()).clientFor(t, "ann"), randomBytes(100)
 	fields := []string{"Idempotency-Key", "1", "Upload-Length", "100"}
 	ref := ann.request("POST", "/v1/uploads", file[:40], fields...).Want(t, 201, "").Field("ref")
@@ -169,7 +169,7 @@ func TestARepeatedPostGoesOnWithItsUpload(t *testing.T) {
 	ann.request("POST", "/v1/uploads", file, "Upload-Defer-Length", "1").Want(t, 400, "Upload-Length")
 }
 
-func TestAPieceWithAWrongChecksumDoesNotCount(t *testing.T) {
+func TestUploads_RejectWrongChecksum(t *testing.T) {
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref, sum := ann.beginUpload(len(file)), sha256.Sum256(file)
@@ -183,7 +183,7 @@ func TestAPieceWithAWrongChecksumDoesNotCount(t *testing.T) {
 	s.wantFileProblem(t, "wrong_checksum")
 }
 
-func TestBadFilesAreRefusedAndLeaveNothing(t *testing.T) {
+func TestUploads_RejectInvalidFiles(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	var tiny bytes.Buffer
@@ -222,7 +222,7 @@ func TestBadFilesAreRefusedAndLeaveNothing(t *testing.T) {
 	s.wantFileProblem(t, "unsafe_name")
 }
 
-func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
+func TestUploads_CountProblemsOnEveryTransport(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
 	s.clientFor(t, "ann").request("POST", "/v1/uploads", randomBytes(101)).Want(t, 413, "")
 	s.clientFor(t, "ann").upload(randomBytes(9), "filename=../a")
@@ -241,7 +241,7 @@ func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
 	}
 }
 
-func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
+func TestUploads_AreLimitedPerUser(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	var refs []string
@@ -269,7 +269,7 @@ func TestOnePersonWithAThousandUploadsHarmsNobody(t *testing.T) {
 	s.awaitFileCount(t, 1)
 }
 
-func TestUploadsThatBeganTogetherDoNotPassTheLimitOfTheTenant(t *testing.T) {
+func TestUploads_RespectTenantQuotaWhenConcurrent(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.tenant_file_bytes=150")
 	ann := s.clientFor(t, "ann")
 	first, second := ann.beginUpload(100), ann.beginUpload(100)
@@ -279,7 +279,7 @@ func TestUploadsThatBeganTogetherDoNotPassTheLimitOfTheTenant(t *testing.T) {
 	s.awaitFileCount(t, 1)
 }
 
-func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
+func TestUploads_ReserveDiskForMessages(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").beginUpload(9)
@@ -305,7 +305,7 @@ func TestUploadsLeaveTheRestOfTheDiskToMessages(t *testing.T) {
 	startServer(t, dir).clientFor(t, "ann").patch(ref, 0, randomBytes(9)).Want(t, 204, "")
 }
 
-func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
+func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 	dir, elsewhere, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "secret")
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").upload([]byte("hers"), "")
@@ -324,13 +324,13 @@ func TestAServerDoesNotStartWithFilesWhereItWouldNotDeleteThem(t *testing.T) {
 	startServer(t, dir, "files.dir="+moved).clientFor(t, "ann").wantFile("/v1/files/"+ref, []byte("hers"))
 }
 
-func TestABucketThatDoesNotExistIsReportedBeforeTheFirstUpload(t *testing.T) {
+func TestFileStore_ReportsMissingBucket(t *testing.T) {
 	c := objectstest.S3(t)
 	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
 	servertest.Eventually(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })
 }
 
-func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
+func TestFileStore_SurvivesS3Outage(t *testing.T) {
 	t.Parallel()
 	s3, dir, file := objectstest.NewServer(t), t.TempDir(), randomBytes(1<<20)
 	c := s3.Config

@@ -7,7 +7,7 @@ import (
 )
 
 // An open group admits whoever knows its id.
-func TestTheIdOfAGroupCannotBeComputed(t *testing.T) {
+func TestGroups_IDsAreUnpredictable(t *testing.T) {
 	create := func(s *testServer) uint64 {
 		var made struct {
 			ID uint64 `json:"conversation_id"`

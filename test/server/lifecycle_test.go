@@ -12,7 +12,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestANodeThatLearnsDuringItsStartThatItIsBehindCanBeStopped(t *testing.T) {
+func TestLifecycle_NodeBehindAtStartCanStop(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n, err := server.New(servertest.Config(t, dir), slog.New(slog.DiscardHandler), false)
@@ -25,7 +25,7 @@ func TestANodeThatLearnsDuringItsStartThatItIsBehindCanBeStopped(t *testing.T) {
 	startServer(t, dir) // Nothing is locked any more.
 }
 
-func TestAServerOutlivesTheReaderOfItsLog(t *testing.T) {
+func TestLifecycle_IgnoresSIGPIPE(t *testing.T) {
 	if startServer(t, t.TempDir()); !signal.Ignored(syscall.SIGPIPE) {
 		t.Error("SIGPIPE ends the server")
 	}

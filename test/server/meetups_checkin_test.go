@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestACodeForTheDoorIsNobodyElsesAfterARestore(t *testing.T) {
+func TestMeetups_CheckInCodeIsNotReusedAfterRestore(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var tribe struct {
 		ID json.Number `json:"conversation_id"`

@@ -14,7 +14,7 @@ import (
 	"kith/gateway/httpapi"
 )
 
-func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
+func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.setFailingWebhook(t)
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
@@ -46,7 +46,7 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 }
 
 // A load reads them each second, and their cost counts as that of its messages.
-func TestBriefMetricsLeaveOutThoseOfEachMethod(t *testing.T) {
+func TestMetrics_BriefOmitsPerMethodSeries(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for query, want := range map[string]bool{"": true, "?brief": false} {
 		resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)

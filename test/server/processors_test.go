@@ -12,7 +12,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAnybodyCanReadTheRegisterAsItIsNow(t *testing.T) {
+func TestProcessors_PublicPageIsCurrent(t *testing.T) {
 	const base = `[tenants.other]
 profile = "bench"
 [tenants.acme]

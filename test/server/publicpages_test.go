@@ -44,7 +44,7 @@ func structuredData(t *testing.T, a servertest.Response) (things []map[string]an
 	return things
 }
 
-func TestThePageOfATribeHasOnlyWhatIsPublicNow(t *testing.T) {
+func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	owner, web := s.clientFor(t, "ann-4471"), s.anonymousClient(t)
 	owner.call("Profiles.Change", `{"first_name":"Ann","last_name":"Orlova"}`)
@@ -78,7 +78,7 @@ func TestThePageOfATribeHasOnlyWhatIsPublicNow(t *testing.T) {
 	web.request("GET", w.path+"/"+public+"/"+photo, nil, "If-None-Match", shown.Header.Get("ETag")).Want(t, 404, "")
 }
 
-func TestAllThatIsNotOnTheWebLooksTheSame(t *testing.T) {
+func TestPublicPages_PrivateLooksLikeMissing(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann, web := s.clientFor(t, "ann"), s.anonymousClient(t)
 	cover := ann.upload(jpegWithMetadata(t, ""), "")
@@ -104,7 +104,7 @@ func TestAllThatIsNotOnTheWebLooksTheSame(t *testing.T) {
 	}
 }
 
-func TestHostileWordsStayWords(t *testing.T) {
+func TestPublicPages_EscapeUserText(t *testing.T) {
 	const attack = `"'></title></script><script>alert(1)</script><img src=x onerror=alert(1)>`
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
@@ -123,7 +123,7 @@ func TestHostileWordsStayWords(t *testing.T) {
 	}
 }
 
-func TestThePageOfAMeetupHasItsAreaButNeitherItsAddressNorItsPeople(t *testing.T) {
+func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	w, bob := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.clientFor(t, "bob")
 	day := time.Now().AddDate(0, 0, 9).Format(time.DateOnly)
@@ -143,7 +143,7 @@ func TestThePageOfAMeetupHasItsAreaButNeitherItsAddressNorItsPeople(t *testing.T
 	}
 }
 
-func TestACrawlerFindsEachPostOnceAndIsSlowedDown(t *testing.T) {
+func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	w, web := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.anonymousClient(t)
 	for i := range 25 {
@@ -167,7 +167,7 @@ func TestACrawlerFindsEachPostOnceAndIsSlowedDown(t *testing.T) {
 	t.Error("200 requests in a row were answered")
 }
 
-func TestRobotsAreLedToEachTribeOnTheWebAndToNoOther(t *testing.T) {
+func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	web, ann := s.anonymousClient(t), s.clientFor(t, "ann")
 	web.request("GET", "/t/", nil).Want(t, 200, "There are no public tribes.")
@@ -198,7 +198,7 @@ func TestRobotsAreLedToEachTribeOnTheWebAndToNoOther(t *testing.T) {
 	web.request("GET", "/t/?after=%3Cb%3E", nil).Want(t, 404, "")
 }
 
-func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
+func TestPublicPages_ArePerTenantAndOptional(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.club.profile=bench", "tenants.club.sign_in.url=https://club.example",
 		"tenants.shy.profile=bench", "tenants.shy.policy.public_pages=false", "tenants.shy.sign_in.url=https://shy.example")
 	found := func(tenant string) publicTribe {
@@ -226,7 +226,7 @@ func TestEachTenantHasItsOwnPagesAndCanDoWithout(t *testing.T) {
 	}
 }
 
-func TestThePicturesOfCommentsAreNotOnTheWeb(t *testing.T) {
+func TestPublicPages_OmitCommentImages(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
 	thread, photo := w.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, w.postText("PUBLIC", "hello")).Field("conversation_id"), w.upload(jpegWithMetadata(t, ""), "")
@@ -234,7 +234,7 @@ func TestThePicturesOfCommentsAreNotOnTheWeb(t *testing.T) {
 	s.anonymousClient(t).request("GET", "/t/"+thread+"/"+seq+"/"+photo, nil).Want(t, 404, "")
 }
 
-func TestALargePictureWithoutAThumbnailIsNotOnTheWeb(t *testing.T) {
+func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	pixels, file := image.NewNRGBA(image.Rect(0, 0, 1400, 1400)), &bytes.Buffer{}
 	copy(pixels.Pix, randomBytes(len(pixels.Pix)))
@@ -248,7 +248,7 @@ func TestALargePictureWithoutAThumbnailIsNotOnTheWeb(t *testing.T) {
 }
 
 // Pages have no label for words that are forwarded or generated, so these must not get there.
-func TestAForwardedPostIsNotOnTheWeb(t *testing.T) {
+func TestPublicPages_OmitForwardedPosts(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	w := ann.createTribe("Paddlers", "")

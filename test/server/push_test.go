@@ -11,7 +11,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestWebPushNeedsNoKeysAndKeepsItsKeyOverARestart(t *testing.T) {
+func TestWebPush_GeneratedKeySurvivesRestart(t *testing.T) {
 	signed := make(chan string, 10)
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // internal/service/push tests what it says.

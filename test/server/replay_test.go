@@ -24,7 +24,7 @@ const sampleIRCLog = `=== dave [n=d@example]  has joined #ubuntu
 === erin_away [n=e@example]  has left #ubuntu ["bye"]
 `
 
-func TestAReplaySaysWhatTheLogSaysAndItsVisitorsSeeIt(t *testing.T) {
+func TestReplay_ReproducesLog(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
 	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))
@@ -81,7 +81,7 @@ func (s *testServer) visibleEvents(t *testing.T, user string) []*pb.Event {
 	return page.Events
 }
 
-func TestAReplayEndsWhenItIsToldTo(t *testing.T) {
+func TestReplay_StopsOnCancel(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
 	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))

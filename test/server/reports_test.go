@@ -15,7 +15,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestTheOperatorHearsOfAReportSeesItsFileAndEndsTheTribe(t *testing.T) {
+func TestReports_OperatorHandlesEscalation(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	heard := make(chan string, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -14,7 +14,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAnIndexBehindALinkIsDeletedWhereItIs(t *testing.T) {
+func TestSearch_DeletesIndexBehindSymlink(t *testing.T) {
 	dir, disk := t.TempDir(), t.TempDir()
 	must(t, os.Symlink(disk, filepath.Join(dir, datadir.Index)))
 	s := startServer(t, dir)
@@ -31,7 +31,7 @@ func TestAnIndexBehindALinkIsDeletedWhereItIs(t *testing.T) {
 	}
 }
 
-func TestAWrongLinkForTheIndexCostsNoFiles(t *testing.T) {
+func TestSearch_WrongSymlinkDeletesNoFiles(t *testing.T) {
 	dir, disk := t.TempDir(), t.TempDir()
 	must(t, errors.Join(os.Symlink(disk, filepath.Join(dir, datadir.Index)), os.WriteFile(filepath.Join(disk, "thesis.txt"), nil, 0o600)))
 	if _, err := tryStartServer(t, dir); err == nil || !strings.Contains(err.Error(), "thesis.txt") {
@@ -41,7 +41,7 @@ func TestAWrongLinkForTheIndexCostsNoFiles(t *testing.T) {
 	servertest.ReadFile(t, filepath.Join(disk, "thesis.txt"))
 }
 
-func TestASearchThatMeetsDamageSaysThatItIsIncomplete(t *testing.T) {
+func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	id, words := s.OpenDirect(t), []string{}
 	for letter := 'a'; letter <= 'z'; letter++ { // Each has a row of its own, which fills a block.

@@ -43,7 +43,7 @@ func (s *testServer) wantFound(t *testing.T, word string) {
 	}
 }
 
-func TestNoFileOfTheIndexHasAWordThatIsGone(t *testing.T) {
+func TestSearch_PurgesDeletedWords(t *testing.T) {
 	for _, erased := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		id, seq := s.sendIndexedOnly(t, "kingfisher")
@@ -62,7 +62,7 @@ func TestNoFileOfTheIndexHasAWordThatIsGone(t *testing.T) {
 	}
 }
 
-func TestTheIndexIsBuiltAnewWhenTheOperatorAsks(t *testing.T) {
+func TestSearch_RebuildsOnRequest(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.sendIndexedOnly(t, "kingfisher")
 	var out bytes.Buffer
@@ -74,7 +74,7 @@ func TestTheIndexIsBuiltAnewWhenTheOperatorAsks(t *testing.T) {
 	s.wantFound(t, "kingfisher")
 }
 
-func TestADamagedIndexIsBuiltAnew(t *testing.T) {
+func TestSearch_RebuildsCorruptIndex(t *testing.T) {
 	for name, spoil := range map[string]func(file string, content []byte) []byte{
 		"cut off in a write": func(file string, b []byte) []byte {
 			if filepath.Ext(file) == ".sst" {
@@ -100,7 +100,7 @@ func TestADamagedIndexIsBuiltAnew(t *testing.T) {
 	}
 }
 
-func TestAFullDiskKeepsItsIndex(t *testing.T) {
+func TestSearch_RefusesRebuildOnFullDisk(t *testing.T) {
 	s := startServer(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
 	if !s.DB.Low() {
 		t.Skip("this disk has more room than a server can be told to keep")
@@ -110,7 +110,7 @@ func TestAFullDiskKeepsItsIndex(t *testing.T) {
 	}
 }
 
-func TestAServerWithoutSearchKeepsNoIndex(t *testing.T) {
+func TestSearch_KeepsNoIndexWhenDisabled(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.sendIndexedOnly(t, "kingfisher")
 	s.Close(t)

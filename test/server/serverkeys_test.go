@@ -11,7 +11,7 @@ import (
 
 var allScopes = []string{"read", "write", "users", "sign_in", "system", "moderate"}
 
-func TestABackEndManagesItsUsers(t *testing.T) {
+func TestServerKeys_ManageUsers(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.policy.create_users=false")
 	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	app, asDan := bearer(key), bearer(key, "dan")
@@ -43,7 +43,7 @@ func TestABackEndManagesItsUsers(t *testing.T) {
 	s.Post(t, "Users.Create", `{"user_id":"dan"}`, app...).Want(t, 404, "deleted")
 }
 
-func TestAKeyThatModeratesErasesNobody(t *testing.T) {
+func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13")
 	with := func(scope string) []string {
 		return bearer(s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
@@ -55,7 +55,7 @@ func TestAKeyThatModeratesErasesNobody(t *testing.T) {
 }
 
 // Each method is called with an empty request, which must not break it either.
-func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
+func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.OpenDirect(t)
 	ann, err := s.UserToken("ann")
@@ -83,7 +83,7 @@ func TestEveryMethodNeedsItsScopeAndSetsNoCookie(t *testing.T) {
 	}
 }
 
-func TestAKeyWorksOnlyWhereAndWhileItShould(t *testing.T) {
+func TestServerKeys_RespectNetworkAndRevocation(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	try := func(key string, status int) {
 		t.Helper()

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestNobodyElseCanBeLocalhostAtThePortForSigningIn(t *testing.T) {
+func TestSignIn_ReservesLocalhostPort(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	port := strings.TrimPrefix(s.SignInURL(), "http://localhost:")
 	for _, host := range []string{"::1", "::"} {

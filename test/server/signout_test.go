@@ -58,7 +58,7 @@ func wantSignedOut(t *testing.T, err error) {
 }
 
 // A laptop is stolen. It has connections at every door, and the server remembers its token.
-func TestADeviceThatWasSignedOutIsOutAtEveryDoor(t *testing.T) {
+func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	phone, laptop := s.DeviceToken(t, "ann", "phone", time.Hour), s.DeviceToken(t, "ann", "laptop", time.Hour)
 	var his, ours []*deviceSocket
@@ -112,7 +112,7 @@ func TestADeviceThatWasSignedOutIsOutAtEveryDoor(t *testing.T) {
 }
 
 // Whoever connects at the very moment is refused, or is in and then out.
-func TestNobodySlipsInWhileADeviceIsSignedOut(t *testing.T) {
+func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for round := range 40 {
 		user := fmt.Sprint("ann", round)
@@ -153,7 +153,7 @@ func TestNobodySlipsInWhileADeviceIsSignedOut(t *testing.T) {
 }
 
 // The answer comes before the end.
-func TestADeviceSignsItselfOut(t *testing.T) {
+func TestSignOut_RepliesBeforeDisconnecting(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for _, url := range s.socketURLs() {
 		for n := range 20 {

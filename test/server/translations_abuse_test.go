@@ -9,7 +9,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-func TestAKeyThatMayOnlyWriteReadsNoMessageByItsTranslation(t *testing.T) {
+func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 	b := newTranslationFixture(t)
 	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
 	asBob := func(scopes ...string) httpClient {
@@ -23,7 +23,7 @@ func TestAKeyThatMayOnlyWriteReadsNoMessageByItsTranslation(t *testing.T) {
 	b.translate(asBob("read", "write"), text, "es").Want(t, 200, "the mat")
 }
 
-func TestADeviceThatIsSignedOutMeanwhileGetsNoTranscript(t *testing.T) {
+func TestTranslations_AreWithheldAfterSignOut(t *testing.T) {
 	b := newTranslationFixture(t)
 	voice, laptop := b.sendVoice(silentWAV(1)), httpClient{t, b.HTTPURL(), bearer(b.DeviceToken(t, "bob-5582", "laptop", servertest.Timeout))}
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
@@ -33,7 +33,7 @@ func TestADeviceThatIsSignedOutMeanwhileGetsNoTranscript(t *testing.T) {
 	b.transcribe(b.bob, voice).Want(t, 401, "").WantNot(t, "secreto")
 }
 
-func TestTheCommentsOfAProtectedTribeStayInIt(t *testing.T) {
+func TestTranslations_RefuseCommentsOfProtectedTribe(t *testing.T) {
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", "")
 	b.bob.call("Groups.Join", `{"conversation_id":%s}`, tribe.id)
@@ -50,7 +50,7 @@ func TestTheCommentsOfAProtectedTribeStayInIt(t *testing.T) {
 	b.wantRequests(t, 1)
 }
 
-func TestWhatTheTranslatorRefusesCannotBeSentWithoutEnd(t *testing.T) {
+func TestTranslations_RefusedTextUsesQuota(t *testing.T) {
 	b := newTranslationFixture(t, "tenants.demo.policy.translated_chars_per_day=5000")
 	b.respondWith(fixedResponse(400, "application/json", `{"error":{"code":"content_filter"}}`))
 	seq := b.send(strings.Repeat("rude ", 700))
@@ -59,7 +59,7 @@ func TestWhatTheTranslatorRefusesCannotBeSentWithoutEnd(t *testing.T) {
 	b.wantRequests(t, 1)
 }
 
-func TestNoRecordingIsFetchedWithoutEnd(t *testing.T) {
+func TestTranslations_FailedRecordingUsesQuota(t *testing.T) {
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
 	most, long, broken := b.sendVoice(silentWAV(280)), b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(1))
 	b.transcribe(b.bob, most).Want(t, 200, "stand-in")

@@ -13,7 +13,7 @@ func (b *translationFixture) forward(seq, to string) string {
 	return strings.Trim(seqs, "]} \n")
 }
 
-func TestATranslatorGetsNothingThatAnAssistantWouldNot(t *testing.T) {
+func TestTranslations_FollowAssistantPrivacyRules(t *testing.T) {
 	b := newTranslationFixture(t)
 	group, other := b.group, b.bob.call("Groups.Create", `{"request_id":"other","name":"Other"}`).Field("conversation_id")
 	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
@@ -35,7 +35,7 @@ func TestATranslatorGetsNothingThatAnAssistantWouldNot(t *testing.T) {
 	b.wantRequests(t, 2)
 }
 
-func TestACommentLeavesOnlyIfItsAuthorAllowsItAndItsPostStays(t *testing.T) {
+func TestTranslations_CommentNeedsPermissionAndPermanentPost(t *testing.T) {
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", `,"join_rule":"BY_REQUEST"`)
 	b.bob.call("Groups.AskToJoin", `{"conversation_id":%s}`, tribe.id)
@@ -52,7 +52,7 @@ func TestACommentLeavesOnlyIfItsAuthorAllowsItAndItsPostStays(t *testing.T) {
 	b.translate(b.bob, comment(), "es").Want(t, 403, "disappear")
 }
 
-func TestWhoWalksIntoATribeSendsAwayNoWordsThatAreForAcquaintances(t *testing.T) {
+func TestTranslations_OpenTribeMemberIsNoAcquaintance(t *testing.T) {
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", "")
 	b.bob.call("Groups.Join", `{"conversation_id":%s}`, tribe.id)
@@ -65,7 +65,7 @@ func TestWhoWalksIntoATribeSendsAwayNoWordsThatAreForAcquaintances(t *testing.T)
 	b.wantRequests(t, 0)
 }
 
-func TestTranslationsAndTranscriptsAreReviewed(t *testing.T) {
+func TestTranslations_AreModerated(t *testing.T) {
 	b := newTranslationFixture(t, append(moderationWebhook(t, func(text string) bool {
 		wantContains(t, "what the reviewer has got", text, "!hello", "!overheard")
 		return false

@@ -67,7 +67,7 @@ var smugglingAttacks = []struct{ name, old, new string }{
 	{"a carriage return in a value", "Host: x", "Host: x\r\nA: b\rContent-Length: 5"},
 }
 
-func TestNoListenerReadsAHiddenRequest(t *testing.T) {
+func TestTransports_RejectRequestSmuggling(t *testing.T) {
 	n := startWithDefaults(t)
 	listeners := []struct {
 		name, addr, request string

@@ -52,7 +52,7 @@ func callsByTransport(t *testing.T, n *testServer, user string) map[string]trans
 	return all
 }
 
-func TestTheSameCallHasTheSameOutcomeAtEveryDoor(t *testing.T) {
+func TestTransports_ReturnSameResults(t *testing.T) {
 	n := startWithDefaults(t)
 	ann, bob := callsByTransport(t, n, "ann"), callsByTransport(t, n, "bob")
 	for _, call := range []struct {

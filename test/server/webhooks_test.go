@@ -50,7 +50,7 @@ func (h *webhookEndpoint) await(t *testing.T, text string) (body string) {
 }
 
 // The log of the person is long gone when the endpoint answers again.
-func TestAWebhookHearsOfErasedAccounts(t *testing.T) {
+func TestWebhooks_ReportErasedAccounts(t *testing.T) {
 	h := newWebhookEndpoint(t)
 	h.down.Store(true)
 	s := startServer(t, t.TempDir(), h.settings...)
@@ -70,7 +70,7 @@ func TestAWebhookHearsOfErasedAccounts(t *testing.T) {
 	}
 }
 
-func TestAWebhookHearsWhoDoesNotGetAMessage(t *testing.T) {
+func TestWebhooks_ReportHiddenRecipients(t *testing.T) {
 	h := newWebhookEndpoint(t)
 	s := startServer(t, t.TempDir(), h.settings...)
 	id := s.OpenDirect(t)
@@ -89,7 +89,7 @@ func TestAWebhookHearsWhoDoesNotGetAMessage(t *testing.T) {
 	}
 }
 
-func TestAScheduledMessageDoesNotWaitForAWebhookThatIsDown(t *testing.T) {
+func TestWebhooks_OutageDoesNotDelayScheduledMessage(t *testing.T) {
 	h := newWebhookEndpoint(t)
 	s := startServer(t, t.TempDir(), append(h.settings, "tenants.demo.webhook.check=refuse")...)
 	id := s.OpenDirect(t)
