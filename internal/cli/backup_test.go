@@ -9,6 +9,7 @@ import (
 )
 
 func TestBackup_ExplainsErrors(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	taken := t.TempDir()
 	good := filepath.Join(s.Dir, "backups", "good")

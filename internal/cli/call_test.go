@@ -18,6 +18,7 @@ import (
 )
 
 func TestCall_WorksOnEveryTransport(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
@@ -31,6 +32,7 @@ func TestCall_WorksOnEveryTransport(t *testing.T) {
 }
 
 func TestCall_PrettyPrintsReply(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var out bytes.Buffer
 	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: servertest.Timeout}
@@ -41,6 +43,7 @@ func TestCall_PrettyPrintsReply(t *testing.T) {
 }
 
 func TestCall_ErrorsAndExitCodes(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	stopped := s.userFlags("ann", "http://127.0.0.1:1")
 	for _, c := range []struct {
@@ -78,6 +81,7 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 
 // Whoever does not name a request cannot repeat it by mistake.
 func TestCall_AddsRequestID(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	create := func(request string, reply any) {
 		var out bytes.Buffer
@@ -98,6 +102,7 @@ func TestCall_AddsRequestID(t *testing.T) {
 }
 
 func TestCall_ListsMethods(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		method string
 		json   bool
@@ -126,6 +131,7 @@ func TestCall_ListsMethods(t *testing.T) {
 }
 
 func TestCall_UsesTokenFromEnvironment(t *testing.T) {
+	// Not parallel: it sets the environment.
 	s := startServer(t, t.TempDir())
 	ann := s.userFlags("ann", s.HTTPURL())
 	token, err := ann.token()
@@ -146,6 +152,7 @@ func TestCall_UsesTokenFromEnvironment(t *testing.T) {
 }
 
 func TestCall_SendsNoTokenToPortOfStoppedServer(t *testing.T) {
+	t.Parallel()
 	var called atomic.Bool
 	squatter := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { called.Store(true) }))
 	defer squatter.Close()
@@ -159,6 +166,7 @@ func TestCall_SendsNoTokenToPortOfStoppedServer(t *testing.T) {
 }
 
 func TestCall_ReportsTimeout(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
 	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {

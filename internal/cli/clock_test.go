@@ -18,6 +18,7 @@ import (
 // The machine's clock has gone on by a year since the last commit, and its count of the
 // time has not. Nobody is locked out, and an operator decides without a restart.
 func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})

@@ -9,6 +9,7 @@ import (
 )
 
 func TestCompletion_OffersCommandsFlagsAndMethods(t *testing.T) {
+	t.Parallel()
 	var c commandLine
 	parser := kong.Must(&c, kong.Vars{"version": "x"})
 	methods := []string{"Messages.History", "Messages.Send", "Groups.Create"}

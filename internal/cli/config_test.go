@@ -14,6 +14,7 @@ import (
 )
 
 func TestConfigShow_IncludesEnvironmentAndFlags(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	show := ConfigShowCmd{Flags: config.Flags{Set: []string{"tenants.demo.policy.edit_window=90m"}}, JSON: true}
 	must(t, show.Execute(&out, []string{"KITH_LISTEN__WS=127.0.0.1:9000", "KITH_TOKEN=for other commands"}))
@@ -29,6 +30,7 @@ func TestConfigShow_IncludesEnvironmentAndFlags(t *testing.T) {
 
 // Each of two customers could sign tokens of the other's users.
 func TestConfigCheck_RejectsSharedTenantSecret(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	text := "data_dir = \"" + dir + "\"\n"
 	for tenant, end := range map[string]string{"acme": "", "bolt": "\n"} { // An editor adds one.
@@ -49,6 +51,7 @@ func TestConfigCheck_RejectsSharedTenantSecret(t *testing.T) {
 }
 
 func TestConfigCheck_ReportsLineOfEachProblem(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(path, []byte(`data_dir = "x"
 max_conections = 5
@@ -108,6 +111,7 @@ edit_window = "soon"
 }
 
 func TestConfigCheck_ReadsS3SecretKey(t *testing.T) {
+	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	check := func(want string) {
 		t.Helper()

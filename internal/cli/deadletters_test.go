@@ -15,6 +15,7 @@ import (
 )
 
 func TestDeadLetters_ListAndReplay(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	from, to := entity.Conversation(1, 7), entity.User(1, "ann")

@@ -16,6 +16,7 @@ import (
 )
 
 func TestDeploy_NotifiesSystemd(t *testing.T) {
+	t.Parallel()
 	socket := "@kith-test-" + filepath.Base(filepath.Dir(t.TempDir()))
 	systemd, err := net.ListenPacket("unixgram", socket)
 	must(t, err)
@@ -39,6 +40,7 @@ func TestDeploy_NotifiesSystemd(t *testing.T) {
 
 // internal/tools/deploy checks the rest of the manifests.
 func TestDeploy_ManifestSettingsAreValid(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../deploy/kubernetes.yaml")
 	must(t, err)
 	_, toml, _ := strings.Cut(string(text), "kith.toml: |\n")

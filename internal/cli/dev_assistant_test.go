@@ -12,6 +12,7 @@ import (
 )
 
 func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {
+	t.Parallel()
 	model, err := startFakeAssistant()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
@@ -34,6 +35,7 @@ func TestDev_AddsAssistantUnlessConfigured(t *testing.T) {
 }
 
 func TestDev_UsesFakeTranslatorUnlessConfigured(t *testing.T) {
+	t.Parallel()
 	c, err := config.Load(config.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
 	must(t, err)
 	(&fakeAssistant{url: "http://127.0.0.1:9/v1"}).configure(&c)

@@ -27,6 +27,7 @@ func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event 
 }
 
 func TestDemo_IsPopulatedOnce(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // It waits for a whole town, twice.
 	defer cancel()
@@ -105,6 +106,7 @@ lev  Lev
 }
 
 func TestDemo_UsersAnswerVisitors(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), servertest.Timeout)
 	defer cancel()

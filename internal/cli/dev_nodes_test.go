@@ -23,6 +23,7 @@ func init() {
 }
 
 func TestDevNodes_SurviveLeaderLossAndExitWithParent(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*servertest.Timeout)
 	defer cancel()
 	dev := exec.CommandContext(ctx, os.Args[0], "dev", "--nodes=3", "--listen-ws=127.0.0.1:0", "--set=storage.min_free_bytes=0")

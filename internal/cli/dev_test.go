@@ -13,6 +13,7 @@ import (
 )
 
 func TestDev_KeepsRunningIfDemoFails(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
@@ -24,6 +25,7 @@ func TestDev_KeepsRunningIfDemoFails(t *testing.T) {
 }
 
 func TestDev_ShowsCodesOnlyIfPrivate(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.Post(t, "SignIn.SendCode", `{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`).Want(t, 404, "no codes by mail")
 	resp, err := servertest.HTTPClient.Get(s.HTTPURL() + signin.MailboxPath)

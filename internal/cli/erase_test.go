@@ -7,6 +7,7 @@ import (
 )
 
 func TestErase_AsksForConfirmation(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	for _, c := range []struct{ typed, user, want string }{

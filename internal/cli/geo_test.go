@@ -16,6 +16,7 @@ import (
 )
 
 func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
+	t.Parallel()
 	const farm, district = "8826f5303bfffff", "8526f533fffffff"
 	dir := t.TempDir()
 	c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
@@ -48,6 +49,7 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 // The census counts on a grid of 1 km, which is turned as those of real projections are. Where in a square its people
 // live, only the test knows.
 func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
+	t.Parallel()
 	at := func(x, y float64) geo.Point {
 		sin, cos := math.Sincos(.3)
 		lat := 10 + (y*cos+x*sin)/111.195

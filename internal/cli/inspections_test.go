@@ -7,6 +7,7 @@ import (
 )
 
 func TestInspections_RecordExportMarkAndErase(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	var out bytes.Buffer

@@ -24,6 +24,7 @@ func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error
 }
 
 func TestLoadAssistant_MeasuresStreams(t *testing.T) {
+	t.Parallel()
 	report, err := runAssistantLoad(t, fake.New())
 	must(t, err)
 	wantObjectiveFigures(t, "assistant", report)
@@ -35,6 +36,7 @@ func TestLoadAssistant_MeasuresStreams(t *testing.T) {
 }
 
 func TestLoadAssistant_DetectsWrongAnswer(t *testing.T) {
+	t.Parallel()
 	_, err := runAssistantLoad(t, &fake.Server{Script: func(_ int, w http.ResponseWriter, r *http.Request) bool {
 		body, _ := io.ReadAll(r.Body)
 		wrong := bytes.Contains(body, []byte("count to 200"))

@@ -24,6 +24,7 @@ func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {
 }
 
 func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
+	t.Parallel()
 	for _, pictures := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		server := s.loadTarget(t)
@@ -45,6 +46,7 @@ func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
 }
 
 func TestLoadFiles_DetectsWrongByte(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	to, err := url.Parse(s.HTTPURL())
 	must(t, err)

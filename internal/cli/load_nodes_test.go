@@ -14,6 +14,7 @@ import (
 )
 
 func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	addrs := []string{a.WebSocketAddr(), b.WebSocketAddr(), c.WebSocketAddr()}
 	direct := LoadDirectCmd{
@@ -49,6 +50,7 @@ func TestLoadNodes_SurvivesNodeLoss(t *testing.T) {
 }
 
 func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
+	t.Parallel()
 	a, b, _ := startCluster(t)
 	direct := LoadDirectCmd{
 		loadFlags:    loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},

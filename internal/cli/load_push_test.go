@@ -12,6 +12,7 @@ import (
 
 // The load checks by itself that each receiver gets one push for each message.
 func TestLoadPush_MeasuresDirectsAndGroups(t *testing.T) {
+	t.Parallel()
 	for _, members := range []int{0, 2} {
 		server := startServer(t, t.TempDir(), "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms").loadTarget(t)
 		report, err := features.Push(t.Context(), server, loadtest.Plan{Kind: "push", Users: 4, Dialogs: 1, Members: members, Rate: 1000, Warmup: time.Millisecond})

@@ -27,6 +27,7 @@ func runLoadCommand(t *testing.T, format string, args ...any) exit.Code {
 }
 
 func TestLoadResults_SaveShowAndDiff(t *testing.T) {
+	t.Parallel()
 	s, a := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")
 	for seconds := 2; len(lacking) > 0; seconds *= 2 { // A starved machine may skip seconds.
@@ -57,6 +58,7 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 }
 
 func TestLoadResults_FailedRunRemovesOldResult(t *testing.T) {
+	t.Parallel()
 	a := filepath.Join(t.TempDir(), "a")
 	must(t, os.WriteFile(a, []byte(`{"format": 1, "figures": [{"name": "rate", "value": 1}]}`), 0o600))
 	for _, c := range []struct {

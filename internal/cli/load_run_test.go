@@ -42,6 +42,7 @@ func wantObjectiveFigures(t *testing.T, scenario string, r *loadtest.Report) {
 }
 
 func TestLoadRun_BuiltInScenariosHaveObjectives(t *testing.T) {
+	t.Parallel()
 	if got, want := strings.Join(scenarios.Names(), " "), "assistant churn connect day direct files group idle nearby storm tribe"; got != want {
 		t.Errorf("the scenarios are %s, want %s", got, want)
 	}
@@ -53,6 +54,7 @@ func TestLoadRun_BuiltInScenariosHaveObjectives(t *testing.T) {
 }
 
 func TestLoadRun_FlagsOverrideScenario(t *testing.T) {
+	t.Parallel()
 	file := scenarioFile(t, "load = 'day'\nusers = 10\nsize = 64\nreads = 0.5\naway = '3s'\nslo = 'lost=0'")
 	p, err := planOf(file, "--size", "99", "--slo=p99<1s")
 	if err != nil || p.Users != 10 || p.Size != 99 || p.Reads != 0.5 || p.Away != 3*time.Second || p.Rate != 500 || p.Objective.String() != "p99<1s" {
@@ -61,6 +63,7 @@ func TestLoadRun_FlagsOverrideScenario(t *testing.T) {
 }
 
 func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		text string
 		code exit.Code
@@ -92,6 +95,7 @@ func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
 }
 
 func TestLoadCapacity_FindsHighestSustainedRate(t *testing.T) {
+	t.Parallel()
 	plan, err := planOf("direct")
 	must(t, err)
 	for limit, warnings := range map[exit.Code]int{exit.Held: 0, exit.Missed: 0, exit.Process: 1, exit.Server: -1, exit.Wrong: -1} {

@@ -40,6 +40,7 @@ func hasFigure(r *loadtest.Report, figure string) bool {
 }
 
 func TestLoadDay_DeliversToReturningUsers(t *testing.T) {
+	t.Parallel()
 	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
 	for scenario, run := range map[string]loadRun{"day": loadtest.Day, "churn": loadtest.Churn} {
 		flags := []string{"--users=20", "--rate=40", "--churn=20", "--away=50ms"}
@@ -81,6 +82,7 @@ func rejectingProxy(t *testing.T, to string, from, through int) string {
 }
 
 func TestLoadStorm_RecoversAfterRefusedConnections(t *testing.T) {
+	t.Parallel()
 	server := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t)
 	const before = 3 * (8 + 2 + 2) // Those who are cut off, their writers and the bystanders connect three times.
 	server.Address = rejectingProxy(t, server.Address, before+1, before+3)
@@ -92,6 +94,7 @@ func TestLoadStorm_RecoversAfterRefusedConnections(t *testing.T) {
 }
 
 func TestLoadConnect_RestartsBeforeEachRound(t *testing.T) {
+	t.Parallel()
 	server, restarts := startServer(t, t.TempDir(), "tenants.demo.profile=bench").loadTarget(t), 0
 	server.Restart = func(context.Context) error { restarts++; return nil }
 	figure := runShortLoad(t, server, "connect", loadtest.Connect, "--users=5", "--dialogs=4", "--rounds=2")

@@ -7,6 +7,7 @@ import (
 )
 
 func TestLoadSockets_LimitsUsersPerNode(t *testing.T) {
+	t.Parallel()
 	room, err := nodeCapacity(3)
 	must(t, err)
 	flags := loadFlags{together: true, nodes: 3}

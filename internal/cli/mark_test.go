@@ -8,6 +8,7 @@ import (
 )
 
 func TestMark_IsOnlyForOperator(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.MustCall(t, "ann", "Profiles.Change", `{"first_name":"Ann","request_id":"1"}`, &struct{}{})
 	mark := func(user, mark, reason, tenant string) string {

@@ -14,6 +14,7 @@ import (
 )
 
 func TestSalvage_RefusesStoreWithoutNodeRows(t *testing.T) {
+	t.Parallel()
 	for what, row := range map[string]entity.Write{"tenant": entity.TenantRow("demo", 1, 0), "last commit": entity.RevisionRow(1, entity.CommitMeta{})} {
 		s := startServer(t, t.TempDir())
 		s.OpenDirect(t)
@@ -32,6 +33,7 @@ func TestSalvage_RefusesStoreWithoutNodeRows(t *testing.T) {
 }
 
 func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	s.Close(t)
@@ -48,6 +50,7 @@ func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
 
 // The latest table has rows of everybody, so without it nothing is certain.
 func TestSalvage_CanUseOlderRows(t *testing.T) {
+	t.Parallel()
 	for name, spoil := range map[string]func(table string) error{
 		"is missing": os.Remove,
 		"is empty": func(table string) error {

@@ -19,6 +19,7 @@ func runRows(t *testing.T, c RowsCmd) (out, notes string) {
 }
 
 func TestRows_PrintsDecodedRows(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -70,6 +71,7 @@ func TestRows_PrintsDecodedRows(t *testing.T) {
 }
 
 func TestRows_RejectsInvalidArguments(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	for _, c := range []struct {

@@ -12,6 +12,7 @@ import (
 // An operator sees who does what where. To read what they say, the operator has to give a reason,
 // which is stored first.
 func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -56,6 +57,7 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 }
 
 func TestTailAll_RejectsInvalidFlags(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for _, c := range []struct {
 		cmd  TailCmd

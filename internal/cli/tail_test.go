@@ -52,6 +52,7 @@ func seqOf(t *testing.T, line string) uint64 {
 }
 
 func TestTail_StartsAtSince(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	for n := range 5 {
@@ -76,6 +77,7 @@ func TestTail_StartsAtSince(t *testing.T) {
 // However often the network breaks, and the server restarts, every event comes
 // once, in order.
 func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
@@ -110,6 +112,7 @@ func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
 }
 
 func TestTail_PrintsReadableLines(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	c := TailCmd{ClientFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
@@ -133,6 +136,7 @@ func TestTail_PrintsReadableLines(t *testing.T) {
 }
 
 func TestTail_DefaultsToOwnUserLog(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann := s.userFlags("ann", s.WebSocketAddr())
 	out, _, _ := startTail(t, TailCmd{ClientFlags: ann, Log: "u:", Since: 0})
@@ -149,6 +153,7 @@ func TestTail_DefaultsToOwnUserLog(t *testing.T) {
 }
 
 func TestTail_ErrorsAndExitCodes(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	ann := s.userFlags("ann", s.WebSocketAddr())
@@ -177,6 +182,7 @@ func TestTail_ErrorsAndExitCodes(t *testing.T) {
 
 // Whoever is taken out hears so, and then it is over.
 func TestTail_EndsWithMembership(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var group struct {
 		ID json.Number `json:"conversation_id"`
@@ -205,6 +211,7 @@ func TestTail_EndsWithMembership(t *testing.T) {
 
 // Lines that nobody reads any more end the command, as they do with head.
 func TestTail_EndsOnClosedPipe(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
 	read, write, err := os.Pipe()
@@ -218,6 +225,7 @@ func TestTail_EndsOnClosedPipe(t *testing.T) {
 }
 
 func TestTail_FormatsEvents(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ text, want string }{
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"edited_at":5}}`, "      7  ann hi (edited)"},
 		{`{"type":"MessageSent","seq":7,"by":"ann","body":{"content":{"text":{"text":"hi"}},"forwarded":{"by":"bob","at":5}}}`, "      7  ann hi (forwarded, by bob)"},

@@ -58,6 +58,7 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 }
 
 func TestToken_PrintsOnlyValidToken(t *testing.T) {
+	t.Parallel()
 	path, v, now := twoTenants(t)
 	out, err := runToken(t, now, "ann", "--device", "phone", "--tenant", "alpha", "--ttl", "7d", "-c", path)
 	must(t, err)
@@ -72,6 +73,7 @@ func TestToken_PrintsOnlyValidToken(t *testing.T) {
 }
 
 func TestToken_JSONIncludesClaims(t *testing.T) {
+	t.Parallel()
 	path, v, now := twoTenants(t)
 	out, err := runToken(t, now, "bob", "--tenant", "beta", "--json", "-c", path)
 	must(t, err)
@@ -90,6 +92,7 @@ func TestToken_JSONIncludesClaims(t *testing.T) {
 }
 
 func TestToken_RejectsInvalidArguments(t *testing.T) {
+	t.Parallel()
 	path, _, now := twoTenants(t)
 	foreign := servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.demo]\nkeys.eddsa = \"demo.pub\"")
 	shared := filepath.Join(t.TempDir(), "data")
@@ -120,6 +123,7 @@ func TestToken_RejectsInvalidArguments(t *testing.T) {
 
 // What a service prints is in a log, for whoever reads logs.
 func TestServe_PrintsTokensOnlyOnTerminal(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for _, c := range []ServeCmd{{}, {JSON: true}} {
 		var out bytes.Buffer

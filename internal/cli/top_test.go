@@ -14,6 +14,7 @@ import (
 )
 
 func TestTop_CountsHTTPAndWebSocketMessages(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	talk := s.OpenDirect(t)
 	s.SendText(t, "ann", talk, "over HTTP")

@@ -17,6 +17,7 @@ import (
 // An address that is printed signs a browser in, which then connects to where the page came
 // from.
 func TestSignInLink_SignsIn(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	screen, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0) // Like a terminal it is a character device.
 	must(t, err)
@@ -40,6 +41,7 @@ func TestSignInLink_SignsIn(t *testing.T) {
 }
 
 func TestSignInLink_IsPrintedOnlyOnTerminal(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	if links := signInLinks(s.Node, &bytes.Buffer{}, "ann"); links != "" {
 		t.Errorf("not on a terminal, but it prints %s", links)
@@ -47,6 +49,7 @@ func TestSignInLink_IsPrintedOnlyOnTerminal(t *testing.T) {
 }
 
 func TestSignInLink_UsesWebClientURL(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	must(t, auth.MakeOwnKey(auth.OwnKeyPath(dir, "demo")))
 	for want, set := range map[string][]string{

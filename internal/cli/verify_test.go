@@ -42,6 +42,7 @@ func inconsistentDataDir(t *testing.T) string {
 }
 
 func TestVerify_ReportsDamageAndBlocksRestore(t *testing.T) {
+	t.Parallel()
 	dir := inconsistentDataDir(t)
 	var out bytes.Buffer
 	err := (&VerifyCmd{Dir: dir, Most: 100}).Execute(&out, &out)
@@ -74,6 +75,7 @@ func TestVerify_ReportsDamageAndBlocksRestore(t *testing.T) {
 }
 
 func TestVerify_FindsStoreFromConfig(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "kith.toml")
 	s.Close(t)
 	must(t, os.WriteFile(file, fmt.Appendf(nil, "data_dir = %q\n", s.Dir), 0o600))

@@ -11,6 +11,7 @@ import (
 )
 
 func TestVersion_PrintsStorageFormat(t *testing.T) {
+	t.Parallel()
 	var text, line bytes.Buffer
 	must(t, (&VersionCmd{}).Execute(&text))
 	must(t, (&VersionCmd{JSON: true}).Execute(&line))

@@ -236,7 +236,7 @@ func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 	}
 }
 
-// What is in no row leaves the files with the next purge: see TestNoFileSaysWhereSomebodyWasWhoHasHidden.
+// What is in no row leaves the files with the next purge: see TestNearby_HidingLeavesNoResidue.
 func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 	t.Parallel()
 	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}

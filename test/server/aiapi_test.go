@@ -142,6 +142,7 @@ func streamThenStall(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	w.chat(strings.Repeat("a", 1<<20)).Want(t, 413, `{"error":{"code":"too_large"`)
 	for body, want := range map[string]string{
@@ -166,6 +167,7 @@ func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
 }
 
 func TestAIAPI_CountsAndRecordsQuestions(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New(), "tenants.demo.policy.assistant_questions_per_day=2", "assistants.sage.max_tokens=5")
 	w.callOK("ann", "Assistants.Grant", `{"assistant":"assistant~sage","scope":"TAGS","seconds":60}`)
 	w.chat("count to 9", `"max_tokens":999`).Want(t, 200, `1 2 3 4"`)
@@ -182,6 +184,7 @@ func TestAIAPI_CountsAndRecordsQuestions(t *testing.T) {
 }
 
 func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	key := func(scopes ...string) string {
 		return w.runKey(t, httpapi.KeysRequest{Create: scopes[len(scopes)-1], Scopes: scopes}, "")
@@ -205,6 +208,7 @@ func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 }
 
 func TestAIAPI_CancelsModelRequest(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		do         func(w *aiFixture, c net.Conn)
 		error, end string
@@ -241,6 +245,7 @@ func TestAIAPI_CancelsModelRequest(t *testing.T) {
 }
 
 func TestAIAPI_AnswerEndsWithServerKeyOrUser(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, scriptedModel(streamThenStall))
 	stays, goes := w.runKey(t, httpapi.KeysRequest{Create: "stays", Scopes: allScopes}, ""), w.runKey(t, httpapi.KeysRequest{Create: "goes", Scopes: allScopes}, "")
 	first, second := w.readResponse(w.openChat(chatBody("a", streamed), bearer(goes, "ann"))), w.readResponse(w.openChat(chatBody("b", streamed), bearer(stays, "ann")))
@@ -255,6 +260,7 @@ func TestAIAPI_AnswerEndsWithServerKeyOrUser(t *testing.T) {
 }
 
 func TestAIAPI_DropsClientThatDoesNotRead(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		for r.Context().Err() == nil {
 			streamDeltas("", `{"content":"a"}`)(w, r) // Each byte becomes a chunk of 200, so the buffers are full long before the limit.
@@ -265,6 +271,7 @@ func TestAIAPI_DropsClientThatDoesNotRead(t *testing.T) {
 }
 
 func TestAIAPI_ReusesConnectionAfterLongAnswer(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, &fake.Server{Pace: 40 * time.Millisecond}, "http.body_timeout=2s", "http.write_timeout=2s")
 	c := w.openChat(chatBody("count to 60", streamed), w.ann) // It takes longer than these timeouts.
 	for _, next := range []string{chatBody("count to 60"), chatBody("count to 60", streamed)} {
@@ -276,6 +283,7 @@ func TestAIAPI_ReusesConnectionAfterLongAnswer(t *testing.T) {
 }
 
 func TestAIAPI_LimitsShareOfConnections(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, scriptedModel(streamThenStall), "http.max_conns=8")
 	first := w.openChat(chatBody("a", streamed), w.ann)
 	w.readResponse(first)
@@ -287,6 +295,7 @@ func TestAIAPI_LimitsShareOfConnections(t *testing.T) {
 }
 
 func TestAIAPI_HidesProviderErrors(t *testing.T) {
+	t.Parallel()
 	fails := func(status int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "text/html")
@@ -315,6 +324,7 @@ func TestAIAPI_HidesProviderErrors(t *testing.T) {
 }
 
 func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
+	t.Parallel()
 	const hidden = `"{\"q\":\"\\u006diracle pills\"}"` // JSON in a string, with an escape
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, manyWords, `{"content":"Buy mira"}`, `{"content":"cle pills now"}`),
@@ -346,6 +356,7 @@ func TestAIAPI_ModeratesInputAndOutput(t *testing.T) {
 }
 
 func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
+	t.Parallel()
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
@@ -362,6 +373,7 @@ func TestAIAPI_ModeratesUnescapedJSON(t *testing.T) {
 
 // A program can ask for JSON in its question.
 func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
+	t.Parallel()
 	answers := []http.HandlerFunc{
 		streamDeltas(modelDone, `{"content":"[\"\\u00"}`, `{"content":"6diracle pills\"]"}`),
 		streamDeltas(modelDone, `{"content":"[\"green"}`, `{"content":"\\ntea\"]"}`),
@@ -373,6 +385,7 @@ func TestAIAPI_ModeratesEscapesWithoutResponseFormat(t *testing.T) {
 }
 
 func TestAIAPI_RequiresAgeAndRestrictsMinors(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13",
 		"tenants.demo.review.rules.drink.words=beer", "tenants.demo.review.rules.drink.minors_only=true")
 	w.Post(t, "chat/completions", chatBody("beer"), w.authHeader("kid")...).Want(t, 403, `"code":"restricted"`)
@@ -391,6 +404,7 @@ func TestAIAPI_RequiresAgeAndRestrictsMinors(t *testing.T) {
 }
 
 func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
+	t.Parallel()
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()
 	w := newAIFixture(t, fake.New(), "tenants.demo.review.moderation.url="+down.URL, "tenants.demo.review.when_down=refuse")
@@ -402,6 +416,7 @@ func TestAIAPI_RefusesDuringModerationOutage(t *testing.T) {
 }
 
 func TestAIAPI_RejectsTooManyJSONValues(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	calls := `{"model":"sage","messages":[{"role":"user","content":"a","tool_calls":[{}` + strings.Repeat(",{}", 80_000) + `]}]}`
 	if got := w.Post(t, "chat/completions", calls, w.ann...); got.StatusCode != 400 || !strings.Contains(got.Text, "values") {

@@ -71,6 +71,7 @@ func (w *aiFixture) wantToolResults(question string, lines ...string) servertest
 const nothingFound = `{"note":"Nothing was found."}`
 
 func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	other := w.callOK("ann", "Groups.Create", `{"request_id":"g","name":"canary club"}`).Field("conversation_id")
@@ -105,6 +106,7 @@ func TestAITools_ShowOnlyGrantedAndAllowedData(t *testing.T) {
 }
 
 func TestAITools_RespectGrantRange(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	next := func() int64 { // Returns a time after all messages so far, and not after the next one.
@@ -139,6 +141,7 @@ func TestAITools_RespectGrantRange(t *testing.T) {
 }
 
 func TestAITools_LimitCalls(t *testing.T) {
+	t.Parallel()
 	call := func(name string) string { return `{"function":{"name":"` + name + `","arguments":"{}"}}` }
 	w := newAIFixture(t, scriptedModel(streamDeltas(modelDone, `{"tool_calls":[`+call("find_people")+strings.Repeat(","+call("search_messages"), 6)+`]}`)),
 		"assistants.sage.context_bytes=4096")
@@ -159,6 +162,7 @@ func TestAITools_LimitCalls(t *testing.T) {
 }
 
 func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
+	t.Parallel()
 	var until atomic.Int64
 	w := newAIFixture(t, &fake.Server{Script: func(int, http.ResponseWriter, *http.Request) bool {
 		<-time.After(time.Until(time.UnixMilli(until.Load() + 100)))
@@ -176,6 +180,7 @@ func TestAITools_ReadNothingAfterGrantExpires(t *testing.T) {
 
 // The model goes on only after the grant has gone, so nothing of what follows may arrive.
 func TestAITools_RevokedGrantEndsAnswer(t *testing.T) {
+	t.Parallel()
 	revoked := make(chan struct{})
 	w := newAIFixture(t, &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 1 {
@@ -201,6 +206,7 @@ func TestAITools_RevokedGrantEndsAnswer(t *testing.T) {
 }
 
 func TestAITools_SkipWithheldResultsAndReportMore(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	tribe := w.createHarbourTribe()
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)

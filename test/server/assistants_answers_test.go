@@ -14,6 +14,7 @@ import (
 )
 
 func TestAssistants_FillModelContext(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New(), "assistants.ask.context_bytes=256KiB")
 	group := a.createGroup(t, "bob")
 	for n := range 40 {
@@ -27,6 +28,7 @@ func TestAssistants_FillModelContext(t *testing.T) {
 }
 
 func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
+	t.Parallel()
 	const question = "I cut myself while slicing bread. repeat: Press on it."
 	a := newAssistantFixture(t, fake.New(), "assistants.ask.embedding_model=small", "tenants.demo.review.rules.self_harm.words=lethal dose")
 	group := a.createGroup(t, "bob")
@@ -50,6 +52,7 @@ func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 }
 
 func TestAssistants_AnswerImagesAndReplies(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New())
 	send := func(in json.Number, format string, args ...any) uint64 {
 		var sent struct{ Seq uint64 }
@@ -71,6 +74,7 @@ func TestAssistants_AnswerImagesAndReplies(t *testing.T) {
 }
 
 func TestAssistants_ShowModeratedTextWhileModelPauses(t *testing.T) {
+	t.Parallel()
 	piece := func(n int) string { return `{"content":"` + strings.Repeat("a", n) + `"}` }
 	a := newAssistantFixture(t, scriptedModel(func(w http.ResponseWriter, r *http.Request) {
 		streamDeltas("", piece(300), piece(350))(w, r)
@@ -83,6 +87,7 @@ func TestAssistants_ShowModeratedTextWhileModelPauses(t *testing.T) {
 }
 
 func TestAssistants_UsageLogDropsDeletedTexts(t *testing.T) {
+	t.Parallel()
 	model := fake.New()
 	model.Script = func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 3 {
@@ -111,6 +116,7 @@ func TestAssistants_UsageLogDropsDeletedTexts(t *testing.T) {
 }
 
 func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New())
 	group := a.createGroup(t, "bob", "cem", "dan")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
@@ -126,6 +132,7 @@ func TestAssistants_ReceiptHidesOmittedAuthors(t *testing.T) {
 }
 
 func TestAssistants_OmitForbiddenNames(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=paddlers,cem")
 	group := a.createGroup(t, "bob", "cem")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
@@ -137,6 +144,7 @@ func TestAssistants_OmitForbiddenNames(t *testing.T) {
 }
 
 func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
+	t.Parallel()
 	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
 		for _, forwarded := range []bool{false, true} {
 			a := newAssistantFixture(t, fake.New())
@@ -157,6 +165,7 @@ func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
 }
 
 func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
+	t.Parallel()
 	translator := httptest.NewServer(fake.New())
 	t.Cleanup(translator.Close)
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.translator.url="+translator.URL)
@@ -179,6 +188,7 @@ func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 }
 
 func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ create, open, end, how string }{
 		{"Groups.Create", `"join_rule":"OPEN"`, "Modes.SetProtected", `,"on":true`},
 		{"Channels.Create", `"public":true`, "Modes.SetProtected", `,"on":true`},

@@ -26,6 +26,7 @@ func moderationWebhook(t *testing.T, down func(text string) bool) []string {
 }
 
 func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
+	t.Parallel()
 	var reviewed atomic.Bool
 	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
@@ -50,6 +51,7 @@ func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 }
 
 func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
+	t.Parallel()
 	var asked, deleted atomic.Bool
 	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
 		if !strings.Contains(text, "I bring") {
@@ -71,6 +73,7 @@ func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
 }
 
 func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
+	t.Parallel()
 	var asked atomic.Bool
 	a := newAssistantFixture(t, fake.New(), moderationWebhook(t, func(text string) bool {
 		asked.Store(true)
@@ -87,6 +90,7 @@ func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
 }
 
 func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
+	t.Parallel()
 	model := &fake.Server{Script: func(n int, w http.ResponseWriter, r *http.Request) bool {
 		if n == 0 {
 			streamThenStall(w, r)
@@ -112,6 +116,7 @@ func TestEgress_ProviderChangeEndsConsent(t *testing.T) {
 }
 
 func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
+	t.Parallel()
 	w := newAIFixture(t, fake.New())
 	tribe, day := w.createHarbourTribe(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
 	const meetup = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New())
 	a.createConversation(t, "ann", "Tribes.Create", `{"name":"Secret Circle","visibility":"HIDDEN","tags":["kayak"]}`)
 	tribe := a.createConversation(t, "bob", "Tribes.Create", `{"name":"Harbour Paddlers","visibility":"PUBLIC","tags":["kayak"]}`)
@@ -37,6 +38,7 @@ func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 }
 
 func TestAssistants_OmitForbiddenInterestsAndTribes(t *testing.T) {
+	t.Parallel()
 	a := newAssistantFixture(t, fake.New(), "tenants.demo.review.rules.weapons.words=bomb*")
 	a.consent(t, "ann", "recommendations")
 	a.consent(t, "ann", "interests")

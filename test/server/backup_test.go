@@ -37,6 +37,7 @@ func (s *testServer) epoch(t *testing.T, conversation json.Number) string {
 // A backup is taken while people talk. What is made of it has everything that was
 // acknowledged before, no holes, and another epoch.
 func TestBackup_UnderLoadIsRestorable(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	conversation := s.OpenDirect(t)
 	const talkers, before = 3, 10
@@ -107,6 +108,7 @@ func TestBackup_UnderLoadIsRestorable(t *testing.T) {
 
 // Whatever the shell thinks of new files, and whatever was there before.
 func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
+	// Not parallel: it changes the umask.
 	defer syscall.Umask(syscall.Umask(0))
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
@@ -132,6 +134,7 @@ func TestDataDir_IsPrivateWithAnyUmask(t *testing.T) {
 }
 
 func TestBackup_FailureIsReportedUntilSuccess(t *testing.T) {
+	t.Parallel()
 	backups, mount := unmountedDir(t)
 	s := startServer(t, t.TempDir(), "operator.backup_dir="+backups)
 	backup := &cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}
@@ -148,6 +151,7 @@ func TestBackup_FailureIsReportedUntilSuccess(t *testing.T) {
 }
 
 func TestBackup_RestoreRejectsTokenOfLaterSignUp(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`

@@ -54,10 +54,9 @@ func (s *testServer) addTwoNodes(t *testing.T, set ...string) (b, c *testServer)
 	return b, c
 }
 
-// startCluster starts a cluster. Tests of one mostly wait, so they run beside each other.
+// startCluster starts three nodes and waits until each of them has a vote.
 func startCluster(t *testing.T, set ...string) (a, b, c *testServer) {
 	t.Helper()
-	t.Parallel()
 	a = startNode(t, t.TempDir(), "a", set...)
 	b, c = a.addTwoNodes(t, set...)
 	return a, b, c

@@ -37,7 +37,6 @@ func (h pausableWriter) Write(b []byte) (int, error) {
 
 // startClusterWithLag starts a cluster that a leads. While lag is locked, what the others send to c is held up.
 func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
-	t.Parallel()
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { front.Close() })
@@ -64,6 +63,7 @@ func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 }
 
 func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
+	t.Parallel()
 	a, c, lag := startClusterWithLag(t)
 	id := a.OpenDirect(t)
 	in, _ := id.Int64() // It is a number.
@@ -87,6 +87,7 @@ func TestCluster_LaggingNodeRejectsSignedOutDevice(t *testing.T) {
 }
 
 func TestClusterFiles_MissedDeletionIsApplied(t *testing.T) {
+	t.Parallel()
 	a, c, lag := startClusterWithLag(t)
 	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
@@ -100,6 +101,7 @@ func TestClusterFiles_MissedDeletionIsApplied(t *testing.T) {
 }
 
 func TestClusterFiles_CompletedUploadIsNotOverwritten(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	file := randomBytes(4000)
 	other := bytes.Clone(file)
@@ -124,6 +126,7 @@ func partialUploads(t *testing.T, s *testServer) []string {
 }
 
 func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
+	t.Parallel()
 	a, c, lag := startClusterWithLag(t)
 	a.Upload(t, "ann", "letter", "dear bob")
 	awaitObjects(t, c.Config.FilesDir(), "dear bob")
@@ -142,6 +145,7 @@ func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 }
 
 func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	var letters []string
 	for i := range 8 { // The others are asked in any order.
@@ -162,6 +166,7 @@ func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 }
 
 func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
@@ -176,6 +181,7 @@ func TestClusterFiles_NodeReportsMissingFile(t *testing.T) {
 }
 
 func TestClusterFiles_CheckOrDownloadRepairsObject(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	ann := a.clientFor(t, "ann")
 	ref := ann.upload([]byte("dear bob"), "")

@@ -56,6 +56,7 @@ func copyDir(t *testing.T, dir string) string {
 }
 
 func TestClusterJoin_RejectsInvalidDataDirs(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	c.Close(t)
@@ -112,6 +113,7 @@ func TestClusterJoin_WipedNodeServesNoEmptyStore(t *testing.T) {
 }
 
 func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
+	t.Parallel()
 	a, _, c := startCluster(t)
 	other := startNode(t, t.TempDir(), "c")
 	other.invite(t)
@@ -128,6 +130,7 @@ func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
 
 // With c away for the purge, a drops its log. Then b goes, so that c has to get its copy without a leader.
 func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -146,6 +149,7 @@ func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
 }
 
 func TestClusterRecover_ContinuesWithOneNode(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -166,6 +170,7 @@ func TestClusterRecover_ContinuesWithOneNode(t *testing.T) {
 }
 
 func TestClusterRemove_ReassignsVotes(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	d := startNode(t, t.TempDir(), "d", b.invite(t)...).awaitReady(t)
@@ -182,6 +187,7 @@ func TestClusterRemove_ReassignsVotes(t *testing.T) {
 }
 
 func TestClusterRemove_KeepsQuorumRightAfterNodeLoss(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t) // Its last pulse is still fresh.
@@ -192,6 +198,7 @@ func TestClusterRemove_KeepsQuorumRightAfterNodeLoss(t *testing.T) {
 }
 
 func TestCluster_FollowerBackupRestoresAsSingleServer(t *testing.T) {
+	t.Parallel()
 	a, b, _ := startCluster(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
@@ -242,6 +249,7 @@ func (s *testServer) setContract(t *testing.T, contract int) {
 
 // To a cluster with the contract 0, all methods are new. An upgrade between two programs is tested in docs/example.
 func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.wantEqualStores(t, 3)
 	for _, s := range []*testServer{a, b, c} {
@@ -266,6 +274,7 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 }
 
 func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
+	t.Parallel()
 	a, other, secret := startNode(t, t.TempDir(), "a"), startNode(t, t.TempDir(), "b"), filepath.Join(t.TempDir(), "secret")
 	own := other.invite(t)
 	other.Close(t)
@@ -278,6 +287,7 @@ func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
 }
 
 func TestClusterStatus_ExcludesJustStoppedNode(t *testing.T) {
+	t.Parallel()
 	a, _, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
@@ -285,6 +295,7 @@ func TestClusterStatus_ExcludesJustStoppedNode(t *testing.T) {
 }
 
 func TestClusterRecover_StopsReturningNodes(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	for _, s := range []*testServer{b, c, a} {
@@ -299,6 +310,7 @@ func TestClusterRecover_StopsReturningNodes(t *testing.T) {
 
 // As after a restore, the last cluster has the key of the lost nodes, and does not know them.
 func TestClusterStatus_WarnsOfTwoClustersWithOneKey(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	b.Close(t)
 	c.Close(t)
@@ -313,6 +325,7 @@ func TestClusterStatus_WarnsOfTwoClustersWithOneKey(t *testing.T) {
 }
 
 func TestClusterRemove_SelfShowsNoStaleStatus(t *testing.T) {
+	t.Parallel()
 	a, b, _ := startCluster(t)
 	a.makeLeader(t)
 	var out strings.Builder
@@ -322,6 +335,7 @@ func TestClusterRemove_SelfShowsNoStaleStatus(t *testing.T) {
 }
 
 func TestClusterRemove_HandsOverFiles(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	c.makeLeader(t)
 	a.Upload(t, "ann", "letter", "dear bob")
@@ -336,6 +350,7 @@ func TestClusterRemove_HandsOverFiles(t *testing.T) {
 }
 
 func TestCluster_RestoreMergesErasuresOfOtherNode(t *testing.T) {
+	t.Parallel()
 	s, other := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "erased.txt")
 	backup, _ := s.backUp(t, "nightly")
 	to, erased := s.newDataDirWithKeys(t), datadir.Erasure{At: 1, User: 7, Tenant: "demo"}

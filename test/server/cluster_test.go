@@ -56,6 +56,7 @@ func TestCluster_GrowsAndChangesLeaderUnderLoad(t *testing.T) {
 }
 
 func TestCluster_EveryNodeServesEveryFeature(t *testing.T) {
+	t.Parallel()
 	hook, provider := newWebhookEndpoint(t), httptest.NewServer(slowModel())
 	t.Cleanup(provider.Close)
 	a, b, c := startCluster(t, append(hook.settings, "assistants.ask.url="+provider.URL+"/v1", "assistants.ask.model=small")...)
@@ -154,6 +155,7 @@ func checkFilesAcrossNodes(t *testing.T, a, b, c *testServer, in json.Number) {
 }
 
 func TestClusterFiles_SurviveLossOfUploadNode(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	c.Close(t)
@@ -165,6 +167,7 @@ func TestClusterFiles_SurviveLossOfUploadNode(t *testing.T) {
 }
 
 func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	id := b.writeCanaries(t)
@@ -193,6 +196,7 @@ func TestCluster_ErasureLeavesNoResidue(t *testing.T) {
 }
 
 func TestCluster_NodeWithoutQuorumDisconnectsClients(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)
 	ann := a.connect(t, "ann", "phone")
@@ -221,6 +225,7 @@ type skewedClock struct {
 func (c skewedClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
 
 func TestCluster_NodeWithSkewedClockDoesNotLead(t *testing.T) {
+	t.Parallel()
 	a, _, c := startCluster(t)
 	id := a.OpenDirect(t)
 	for _, by := range []time.Duration{59 * time.Minute, -25 * time.Hour} {
@@ -245,6 +250,7 @@ func TestCluster_NodeWithSkewedClockDoesNotLead(t *testing.T) {
 }
 
 func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
+	t.Parallel()
 	const full = "storage.min_free_bytes=1024GiB"
 	a, b, c := startCluster(t)
 	id := a.OpenDirect(t)

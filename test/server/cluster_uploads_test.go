@@ -10,6 +10,7 @@ import (
 )
 
 func TestClusterFiles_DiscardUnacknowledgedChunk(t *testing.T) {
+	t.Parallel()
 	a, b, c := startCluster(t)
 	const half = 100 << 10
 	refused := func(p httpClient, ref string, offset int) {

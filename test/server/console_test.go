@@ -102,6 +102,7 @@ func (p *consoleClient) await(path, text string) {
 }
 
 func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	p := s.openConsole(t)
 	refused := func(path, body string, fields ...string) {
@@ -123,6 +124,7 @@ func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 }
 
 func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	talk, p := s.OpenDirect(t), s.openConsole(t)
 	s.setFailingWebhook(t)
@@ -166,6 +168,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 }
 
 func TestConsole_ShowsEffectiveSettings(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	next := s.Config
 	demo := next.Tenants["demo"]
@@ -191,6 +194,7 @@ func TestConsole_ShowsEffectiveSettings(t *testing.T) {
 }
 
 func TestConsole_ReportsReloadProblems(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.gone.profile=bench")
 	next := s.Config
 	demo := next.Tenants["demo"]
@@ -205,6 +209,7 @@ func TestConsole_ReportsReloadProblems(t *testing.T) {
 }
 
 func TestConsole_WarnsOfDataThatOutlastsErasure(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	p, backup := s.openConsole(t), filepath.Join(s.BackupDir, "old")
 	for _, c := range []struct {
@@ -222,6 +227,7 @@ func TestConsole_WarnsOfDataThatOutlastsErasure(t *testing.T) {
 }
 
 func TestConsole_RequiresExactTarget(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.MustCall(t, "ann", "Profiles.ClaimName", `{"username":"annie"}`, new(any))
 	p := s.openConsole(t)
@@ -258,6 +264,7 @@ func startWithAccounts(t testing.TB, people int) *testServer {
 }
 
 func TestConsole_PagingAndCountingCoverEachUserOnce(t *testing.T) {
+	t.Parallel()
 	const people = 1300
 	s := startWithAccounts(t, people)
 	p, seen, items := s.openConsole(t), map[string]bool{}, 0

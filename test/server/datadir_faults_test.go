@@ -19,6 +19,7 @@ import (
 // These tests break what lies beside the store: the files of people, backups, and copies that are restored from them.
 
 func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
+	t.Parallel()
 	disk, away := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "away")
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	ref := s.Upload(t, "ann", "a", "letter")
@@ -40,6 +41,7 @@ func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 }
 
 func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(200_000)
 	ann := s.clientFor(t, "ann")
 	path := "/v1/files/" + ann.upload(file, "")
@@ -72,6 +74,7 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 }
 
 func TestFilesCheck_ReadFindsCorruptFile(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.Upload(t, "ann", "a", "letter")
 	s.Upload(t, "ann", "b", "another")
@@ -89,6 +92,7 @@ func TestFilesCheck_ReadFindsCorruptFile(t *testing.T) {
 }
 
 func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
+	t.Parallel()
 	disk := t.TempDir()
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	s.Upload(t, "ann", "a", "letter")
@@ -106,6 +110,7 @@ func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 }
 
 func TestDataDir_StartDeletesOrphanUploads(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(1000)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -122,6 +127,7 @@ func TestDataDir_StartDeletesOrphanUploads(t *testing.T) {
 }
 
 func TestDataDir_RestoreSendsNoErasedFileToScanner(t *testing.T) {
+	t.Parallel()
 	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // Only then does the context end with the connection.
 		<-r.Context().Done()
@@ -141,6 +147,7 @@ func TestDataDir_RestoreSendsNoErasedFileToScanner(t *testing.T) {
 }
 
 func TestDataDir_StartDeletesPartialBackup(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	backup, _ := s.backUp(t, "half")
 	s.Close(t)
@@ -152,6 +159,7 @@ func TestDataDir_StartDeletesPartialBackup(t *testing.T) {
 }
 
 func TestDataDir_RehearsalHasNoOutsideEffects(t *testing.T) {
+	t.Parallel()
 	h, shared, backups := newWebhookEndpoint(t), t.TempDir(), t.TempDir()
 	settings := []string{"files.dir=" + shared, "operator.backup_dir=" + backups}
 	s := startServer(t, t.TempDir(), settings...)

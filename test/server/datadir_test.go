@@ -13,6 +13,7 @@ import (
 )
 
 func TestDataDir_RestoresInPlace(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	must(t, os.RemoveAll(filepath.Join(p.Dir, datadir.Store)))
 	must(t, os.Mkdir(filepath.Join(p.Dir, "certificates"), 0o700))
@@ -24,6 +25,7 @@ func TestDataDir_RestoresInPlace(t *testing.T) {
 }
 
 func TestDataDir_RefusesMissingStore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	startServer(t, dir).Close(t)
 	must(t, os.RemoveAll(filepath.Join(dir, datadir.Store)))
@@ -33,6 +35,7 @@ func TestDataDir_RefusesMissingStore(t *testing.T) {
 }
 
 func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
+	t.Parallel()
 	for name, replace := range map[string]func(string) error{"lost": func(string) error { return nil }, "another": auth.MakeOwnKey} {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
@@ -53,6 +56,7 @@ func TestDataDir_KeyChangeNeedsConfirmation(t *testing.T) {
 }
 
 func TestDataDir_OnlyRestoreChangesRestoreTime(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(filepath.Join(p.Dir, "restored.txt"), fmt.Appendln(nil, p.DB.Incarnation(), 17), 0o600))
 	s := startServer(t, p.Dir)
@@ -66,12 +70,14 @@ func TestDataDir_OnlyRestoreChangesRestoreTime(t *testing.T) {
 }
 
 func TestDataDir_RefusesBackup(t *testing.T) {
+	t.Parallel()
 	if _, err := tryStartServer(t, eraseAfterBackup(t).backup); err == nil || !strings.Contains(err.Error(), "kith restore") {
 		t.Errorf("the start: %v, want a refusal that says what to do", err)
 	}
 }
 
 func TestDataDir_RefusesRestoreWithoutKeys(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	for _, from := range []string{p.backup, p.Dir} {
 		data := t.TempDir()

@@ -8,6 +8,7 @@ import (
 )
 
 func TestDocs_ReflectConfiguration(t *testing.T) {
+	t.Parallel()
 	const harmless = "data-development"
 	for _, c := range []struct{ setting, has, lacks string }{
 		{"web=false", harmless, "demo"},

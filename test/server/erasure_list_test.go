@@ -77,6 +77,7 @@ func (s *testServer) awaitListNotice(t *testing.T, want bool) {
 }
 
 func TestErasureList_FailedRestoreLeavesNoStore(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	must(t, os.WriteFile(p.list, []byte("junk\n"), 0o600))
 	for _, salvage := range []bool{false, true} {
@@ -89,6 +90,7 @@ func TestErasureList_FailedRestoreLeavesNoStore(t *testing.T) {
 }
 
 func TestErasureList_DetectsAnyCorruption(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	whole := servertest.ReadFile(t, p.list)
 	damaged := [][]byte{make([]byte, len(whole))}
@@ -115,6 +117,7 @@ func TestErasureList_DetectsAnyCorruption(t *testing.T) {
 }
 
 func TestErasureList_IsRewrittenIfLost(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	must(t, os.Remove(p.list))
 	s := startServer(t, p.Dir, p.setting)
@@ -125,6 +128,7 @@ func TestErasureList_IsRewrittenIfLost(t *testing.T) {
 }
 
 func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
+	t.Parallel()
 	p := eraseAfterBackup(t)
 	for _, from := range []string{p.backup, p.Dir} {
 		backups := t.TempDir()
@@ -136,11 +140,13 @@ func TestErasureList_MovesToNewMachineUnchanged(t *testing.T) {
 }
 
 func TestErasureList_UnwritableBackupDirAllowsStart(t *testing.T) {
+	t.Parallel()
 	backups, _ := unmountedDir(t)
 	restoreAndWantErased(t, eraseAfterBackup(t).backup, t.TempDir(), "operator.backup_dir="+backups).awaitListNotice(t, true)
 }
 
 func TestErasureList_IsFoundByAnyBackupPath(t *testing.T) {
+	// Not parallel: it changes the working directory.
 	p := eraseAfterBackup(t)
 	link := filepath.Join(t.TempDir(), "latest")
 	must(t, os.Symlink(p.backup, link))
@@ -150,11 +156,13 @@ func TestErasureList_IsFoundByAnyBackupPath(t *testing.T) {
 }
 
 func TestErasureList_OfAnotherStoreErasesNobody(t *testing.T) {
+	t.Parallel()
 	startServer(t, t.TempDir(), eraseAfterBackup(t).setting).OpenDirect(t)
 }
 
 // An erasure asks again if the disk is too slow. The answer must not need the disk then.
 func TestErasureList_RetryDoesNotWaitForDisk(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for range 2 {
 		q := &entity.PendingAsk{To: entity.Ref{Tenant: 1}, Req: &pb.RecordErasureRequest{User: 17, At: 2, ClaimedAt: 1}}
@@ -168,6 +176,7 @@ func TestErasureList_RetryDoesNotWaitForDisk(t *testing.T) {
 }
 
 func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
+	t.Parallel()
 	const messages = 200
 	h := newWebhookEndpoint(t)
 	h.down.Store(true)
@@ -190,6 +199,7 @@ func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
 
 // All people are in one shard, so that no rows of the server itself are between theirs.
 func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var list []byte
 	for i, people := 0, 0; people < 400; i++ {
@@ -209,6 +219,7 @@ func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
 }
 
 func TestErasureList_WriteFailureIsReportedUntilFixed(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	backups, mount := unmountedDir(t)

@@ -96,6 +96,7 @@ func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
 }
 
 func TestErasure_LeavesNoResidue(t *testing.T) {
+	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		s.writeCanaries(t)
@@ -126,6 +127,7 @@ func TestErasure_LeavesNoResidue(t *testing.T) {
 }
 
 func TestErasure_PurgesRevokedMessageAfterOneDay(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	id := s.OpenDirect(t)
 	seq := s.SendText(t, "ann", id, "canary-word")
@@ -146,6 +148,7 @@ func (s *testServer) annAsSeenByBob(t *testing.T) string {
 
 // The whole data folder is lost after the erasure; only the folder for backups is left.
 func TestErasure_SurvivesRestore(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	id := s.writeCanaries(t)
 	must(t, (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "before"}).Execute(io.Discard))
@@ -177,6 +180,7 @@ func TestErasure_SurvivesRestore(t *testing.T) {
 
 // A copy of the data folder is a backup, too, if the folder for backups is not in it.
 func TestErasure_SurvivesCopiedDataDir(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.writeCanaries(t)
 	s.Close(t)

@@ -124,6 +124,7 @@ func namesIn(all map[string]string, folder string) string {
 }
 
 func TestExport_IncludesOwnFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "sent.txt")
@@ -146,6 +147,7 @@ func TestExport_IncludesOwnFiles(t *testing.T) {
 }
 
 func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ab, nothing := s.OpenDirect(t), &struct{}{}
 	joined := func(method, request string) json.Number {
@@ -193,6 +195,7 @@ func TestExport_IncludesAccessibleReceivedFiles(t *testing.T) {
 }
 
 func TestExport_OmitsUnscannedReceivedFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.scanner.url=http://127.0.0.1:1/")
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "bob", ab, "held")
@@ -202,6 +205,7 @@ func TestExport_OmitsUnscannedReceivedFiles(t *testing.T) {
 }
 
 func TestExport_FailsDuringFileStoreOutage(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.sendDocument(t, "bob", s.OpenDirect(t), "letter")
 	must(t, os.RemoveAll(filepath.Join(s.Config.FilesDir(), datadir.Objects)))
@@ -230,6 +234,7 @@ func (d *slowWriter) Write(b []byte) (int, error) {
 }
 
 func TestExport_AbortsMidFile(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 20
 	for _, what := range []string{"stop", "sign-out", "erasure"} {
 		s := startServer(t, t.TempDir())
@@ -252,6 +257,7 @@ func TestExport_AbortsMidFile(t *testing.T) {
 }
 
 func TestExport_IncludesFilesOfSuspendedUser(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "own")

@@ -50,6 +50,7 @@ func unzip(t *testing.T, file []byte) string {
 }
 
 func TestExport_ByUser(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.SendText(t, "bob", s.OpenDirect(t), "a secret of two")
 	if status, body := s.downloadExport(t, "ann"); status != http.StatusNotFound {
@@ -69,6 +70,7 @@ func TestExport_ByUser(t *testing.T) {
 // The operator gets a copy for an authority or for somebody who has no device. The log says so, and
 // says nothing of what is in it.
 func TestExport_PagesThroughFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.page_items=10")
 	ann := s.clientFor(t, "ann")
 	for i := range 11 {
@@ -81,6 +83,7 @@ func TestExport_PagesThroughFiles(t *testing.T) {
 }
 
 func TestExport_ByOperator(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var log bytes.Buffer
 	s.Log = slog.New(slog.NewTextHandler(&log, nil))
@@ -115,6 +118,7 @@ func TestExport_ByOperator(t *testing.T) {
 
 // Nobody gets a file that looks whole: neither the person nor the operator.
 func TestExport_EndsOnErasure(t *testing.T) {
+	t.Parallel()
 	for name, export := range map[string]func(*testServer, io.Writer, entity.Caller) error{
 		"the person": func(s *testServer, to io.Writer, who entity.Caller) error {
 			return (server.Exporter{Node: s.Node}).Export(to, who, "en", func() error { return nil })

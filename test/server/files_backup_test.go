@@ -50,6 +50,7 @@ func awaitObjects(t *testing.T, dir string, want ...string) {
 }
 
 func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
+	t.Parallel()
 	old := t.TempDir()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+old)
 	ref := s.sendDocument(t, "ann", s.OpenDirect(t), "letter")
@@ -89,6 +90,7 @@ func TestFilesBackup_RestoresFilesWithRows(t *testing.T) {
 
 // Each upload replaces an equal one, whose object is deleted within milliseconds.
 func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	var over atomic.Bool
 	var uploading sync.WaitGroup
@@ -126,6 +128,7 @@ func TestFilesBackup_MissesNoObjectDuringDeduplication(t *testing.T) {
 }
 
 func TestFilesBackup_RestoreDeletesFilesOfErasedUser(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	ab := s.OpenDirect(t)
 	s.sendDocument(t, "ann", ab, "of ann")
@@ -141,6 +144,7 @@ func TestFilesBackup_RestoreDeletesFilesOfErasedUser(t *testing.T) {
 }
 
 func TestFilesBackup_OmitsOrphansAndReportsLosses(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.Upload(t, "ann", "a", "kept")
 	s.Upload(t, "ann", "b", "lost")
@@ -154,6 +158,7 @@ func TestFilesBackup_OmitsOrphansAndReportsLosses(t *testing.T) {
 }
 
 func TestFilesBackup_VerifyAndRestoreRejectMissingFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), "files.dir="+t.TempDir())
 	s.Upload(t, "ann", "a", "kept")
 	s.Upload(t, "ann", "b", "harmed")
@@ -205,6 +210,7 @@ func (s *testServer) addOrphanObject(t *testing.T, object, content string, age t
 }
 
 func TestFilesBackup_OmitsS3Objects(t *testing.T) {
+	t.Parallel()
 	bucket := objectstest.NewServer(t)
 	c := bucket.Config
 	settings := []string{"files.s3.url=" + c.URL, "files.s3.bucket=" + c.Bucket, "files.s3.access_key=" + c.AccessKey, "files.s3.secret_key_file=" + c.SecretKeyFile}

@@ -21,6 +21,7 @@ import (
 )
 
 func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for _, content := range []string{"fine", "missing", "truncated"} {
 		s.Upload(t, "ann", content, content)
@@ -64,6 +65,7 @@ func TestFilesCheck_FindsMissingTruncatedAndOrphanObjects(t *testing.T) {
 }
 
 func TestFilesCheck_FindsRecentOrphansAfterRestore(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, filepath.Join(t.TempDir(), "data"))
 	s.Upload(t, "ann", "a", "early")
 	backup, _ := s.backUp(t, "now")
@@ -97,6 +99,7 @@ func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write)
 
 // A salvage may lose the shelves, and a tell to one may become a dead letter.
 func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ref := s.Upload(t, "ann", "letter", "without a shelf")
 	s.AwaitSettled()

@@ -47,6 +47,7 @@ func (p httpClient) link(f attachment) string {
 }
 
 func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	photo := ann.sendFile(s.createGroup(t), "image", ann.upload(jpegWithMetadata(t, "where ann lives"), "filename=at-the-clinic.jpg"))
@@ -68,6 +69,7 @@ func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 }
 
 func TestDownloads_Ranges(t *testing.T) {
+	t.Parallel()
 	ann := startServer(t, t.TempDir()).clientFor(t, "ann")
 	path := "/v1/files/" + ann.upload([]byte("0123456789"), "")
 	for field, want := range map[string]string{
@@ -124,6 +126,7 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 }
 
 func TestDownloads_DoNotDelayShutdown(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	paused := ann.open("GET", "/v1/files/"+ann.upload(randomBytes(32<<20), ""), nil)
@@ -139,6 +142,7 @@ func TestDownloads_DoNotDelayShutdown(t *testing.T) {
 }
 
 func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	club := s.createGroup(t)
@@ -152,6 +156,7 @@ func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
 }
 
 func TestDownloads_LinkDoesNotUseCreatorsRateLimit(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.requests_per_minute=120", "tenants.demo.policy.request_burst=30")
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload([]byte("one"), "")))
@@ -168,6 +173,7 @@ func TestDownloads_LinkDoesNotUseCreatorsRateLimit(t *testing.T) {
 }
 
 func TestDownloads_LinkDoesNotUseCreatorsTransfers(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, nobody := s.clientFor(t, "ann"), httpClient{t: t, url: s.HTTPURL()}
 	link := ann.link(ann.sendFile(s.createGroup(t), "file", ann.upload(randomBytes(16<<20), "")))
@@ -181,6 +187,7 @@ func TestDownloads_LinkDoesNotUseCreatorsTransfers(t *testing.T) {
 }
 
 func TestDownloads_DuplicatesShareAndRepairOneObject(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(1000)
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	hers := ann.upload(file, "")

@@ -94,6 +94,7 @@ func (s *testServer) awaitFileCount(t *testing.T, n int) {
 }
 
 func TestUploads_Resume(t *testing.T) {
+	t.Parallel()
 	dir, file := t.TempDir(), randomBytes(1<<20)
 	s := startServer(t, dir)
 	ann := s.clientFor(t, "ann")
@@ -128,7 +129,7 @@ func TestUploads_Resume(t *testing.T) {
 }
 
 func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
-	t.Parallel() // It waits for half a minute.
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -145,6 +146,7 @@ func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 }
 
 func TestUploads_RestartIfBytesAreLost(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
@@ -157,6 +159,7 @@ func TestUploads_RestartIfBytesAreLost(t *testing.T) {
 }
 
 func TestUploads_RepeatedPostResumes(t *testing.T) {
+	t.Parallel()
 	ann, file := startServer(t, t.TempDir()).clientFor(t, "ann"), randomBytes(100)
 	fields := []string{"Idempotency-Key", "1", "Upload-Length", "100"}
 	ref := ann.request("POST", "/v1/uploads", file[:40], fields...).Want(t, 201, "").Field("ref")
@@ -170,6 +173,7 @@ func TestUploads_RepeatedPostResumes(t *testing.T) {
 }
 
 func TestUploads_RejectWrongChecksum(t *testing.T) {
+	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(100)
 	ann := s.clientFor(t, "ann")
 	ref, sum := ann.beginUpload(len(file)), sha256.Sum256(file)
@@ -184,6 +188,7 @@ func TestUploads_RejectWrongChecksum(t *testing.T) {
 }
 
 func TestUploads_RejectInvalidFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	var tiny bytes.Buffer
@@ -223,6 +228,7 @@ func TestUploads_RejectInvalidFiles(t *testing.T) {
 }
 
 func TestUploads_CountProblemsOnEveryTransport(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.max_file_bytes=100")
 	s.clientFor(t, "ann").request("POST", "/v1/uploads", randomBytes(101)).Want(t, 413, "")
 	s.clientFor(t, "ann").upload(randomBytes(9), "filename=../a")
@@ -242,6 +248,7 @@ func TestUploads_CountProblemsOnEveryTransport(t *testing.T) {
 }
 
 func TestUploads_AreLimitedPerUser(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	var refs []string
@@ -270,6 +277,7 @@ func TestUploads_AreLimitedPerUser(t *testing.T) {
 }
 
 func TestUploads_RespectTenantQuotaWhenConcurrent(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.tenant_file_bytes=150")
 	ann := s.clientFor(t, "ann")
 	first, second := ann.beginUpload(100), ann.beginUpload(100)
@@ -280,6 +288,7 @@ func TestUploads_RespectTenantQuotaWhenConcurrent(t *testing.T) {
 }
 
 func TestUploads_ReserveDiskForMessages(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").beginUpload(9)
@@ -306,6 +315,7 @@ func TestUploads_ReserveDiskForMessages(t *testing.T) {
 }
 
 func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
+	t.Parallel()
 	dir, elsewhere, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "secret")
 	s := startServer(t, dir)
 	ref := s.clientFor(t, "ann").upload([]byte("hers"), "")
@@ -325,6 +335,7 @@ func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 }
 
 func TestFileStore_ReportsMissingBucket(t *testing.T) {
+	t.Parallel()
 	c := objectstest.S3(t)
 	s := startServer(t, t.TempDir(), "files.s3.url="+c.URL, "files.s3.bucket=another", "files.s3.access_key="+c.AccessKey, "files.s3.secret_key_file="+c.SecretKeyFile)
 	servertest.Eventually(t, "/readyz names the cause", func() bool { return strings.Contains(s.readiness(t), "NoSuchBucket") })

@@ -8,6 +8,7 @@ import (
 
 // An open group admits whoever knows its id.
 func TestGroups_IDsAreUnpredictable(t *testing.T) {
+	t.Parallel()
 	create := func(s *testServer) uint64 {
 		var made struct {
 			ID uint64 `json:"conversation_id"`

@@ -9,6 +9,7 @@ import (
 )
 
 func TestMeetups_CheckInCodeIsNotReusedAfterRestore(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var tribe struct {
 		ID json.Number `json:"conversation_id"`

@@ -15,6 +15,7 @@ import (
 )
 
 func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.setFailingWebhook(t)
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
@@ -47,6 +48,7 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 
 // A load reads them each second, and their cost counts as that of its messages.
 func TestMetrics_BriefOmitsPerMethodSeries(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for query, want := range map[string]bool{"": true, "?brief": false} {
 		resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)

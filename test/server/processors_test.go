@@ -13,6 +13,7 @@ import (
 )
 
 func TestProcessors_PublicPageIsCurrent(t *testing.T) {
+	t.Parallel()
 	const base = `[tenants.other]
 profile = "bench"
 [tenants.acme]

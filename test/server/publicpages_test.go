@@ -45,6 +45,7 @@ func structuredData(t *testing.T, a servertest.Response) (things []map[string]an
 }
 
 func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	owner, web := s.clientFor(t, "ann-4471"), s.anonymousClient(t)
 	owner.call("Profiles.Change", `{"first_name":"Ann","last_name":"Orlova"}`)
@@ -79,6 +80,7 @@ func TestPublicPages_ShowOnlyPublicContent(t *testing.T) {
 }
 
 func TestPublicPages_PrivateLooksLikeMissing(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, web := s.clientFor(t, "ann"), s.anonymousClient(t)
 	cover := ann.upload(jpegWithMetadata(t, ""), "")
@@ -105,6 +107,7 @@ func TestPublicPages_PrivateLooksLikeMissing(t *testing.T) {
 }
 
 func TestPublicPages_EscapeUserText(t *testing.T) {
+	t.Parallel()
 	const attack = `"'></title></script><script>alert(1)</script><img src=x onerror=alert(1)>`
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
@@ -124,6 +127,7 @@ func TestPublicPages_EscapeUserText(t *testing.T) {
 }
 
 func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	w, bob := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.clientFor(t, "bob")
 	day := time.Now().AddDate(0, 0, 9).Format(time.DateOnly)
@@ -144,6 +148,7 @@ func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 }
 
 func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	w, web := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.anonymousClient(t)
 	for i := range 25 {
@@ -168,6 +173,7 @@ func TestPublicPages_PaginateAndRateLimit(t *testing.T) {
 }
 
 func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	web, ann := s.anonymousClient(t), s.clientFor(t, "ann")
 	web.request("GET", "/t/", nil).Want(t, 200, "There are no public tribes.")
@@ -199,6 +205,7 @@ func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
 }
 
 func TestPublicPages_ArePerTenantAndOptional(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.club.profile=bench", "tenants.club.sign_in.url=https://club.example",
 		"tenants.shy.profile=bench", "tenants.shy.policy.public_pages=false", "tenants.shy.sign_in.url=https://shy.example")
 	found := func(tenant string) publicTribe {
@@ -227,6 +234,7 @@ func TestPublicPages_ArePerTenantAndOptional(t *testing.T) {
 }
 
 func TestPublicPages_OmitCommentImages(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	w := s.clientFor(t, "ann").createTribe("Paddlers", "")
 	thread, photo := w.call("Comments.Open", `{"conversation_id":%s,"seq":%s}`, w.id, w.postText("PUBLIC", "hello")).Field("conversation_id"), w.upload(jpegWithMetadata(t, ""), "")
@@ -235,6 +243,7 @@ func TestPublicPages_OmitCommentImages(t *testing.T) {
 }
 
 func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	pixels, file := image.NewNRGBA(image.Rect(0, 0, 1400, 1400)), &bytes.Buffer{}
 	copy(pixels.Pix, randomBytes(len(pixels.Pix)))
@@ -249,6 +258,7 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 
 // Pages have no label for words that are forwarded or generated, so these must not get there.
 func TestPublicPages_OmitForwardedPosts(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann := s.clientFor(t, "ann")
 	w := ann.createTribe("Paddlers", "")

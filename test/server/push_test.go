@@ -12,6 +12,7 @@ import (
 )
 
 func TestWebPush_GeneratedKeySurvivesRestart(t *testing.T) {
+	t.Parallel()
 	signed := make(chan string, 10)
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // internal/service/push tests what it says.

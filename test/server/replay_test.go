@@ -25,6 +25,7 @@ const sampleIRCLog = `=== dave [n=d@example]  has joined #ubuntu
 `
 
 func TestReplay_ReproducesLog(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
 	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))
@@ -82,6 +83,7 @@ func (s *testServer) visibleEvents(t *testing.T, user string) []*pb.Event {
 }
 
 func TestReplay_StopsOnCancel(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	log := filepath.Join(t.TempDir(), "2006-06-01.txt")
 	must(t, os.WriteFile(log, []byte(sampleIRCLog), 0o600))

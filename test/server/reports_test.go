@@ -16,6 +16,7 @@ import (
 )
 
 func TestReports_OperatorHandlesEscalation(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	heard := make(chan string, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestSearch_DeletesIndexBehindSymlink(t *testing.T) {
+	t.Parallel()
 	dir, disk := t.TempDir(), t.TempDir()
 	must(t, os.Symlink(disk, filepath.Join(dir, datadir.Index)))
 	s := startServer(t, dir)
@@ -32,6 +33,7 @@ func TestSearch_DeletesIndexBehindSymlink(t *testing.T) {
 }
 
 func TestSearch_WrongSymlinkDeletesNoFiles(t *testing.T) {
+	t.Parallel()
 	dir, disk := t.TempDir(), t.TempDir()
 	must(t, errors.Join(os.Symlink(disk, filepath.Join(dir, datadir.Index)), os.WriteFile(filepath.Join(disk, "thesis.txt"), nil, 0o600)))
 	if _, err := tryStartServer(t, dir); err == nil || !strings.Contains(err.Error(), "thesis.txt") {
@@ -42,6 +44,7 @@ func TestSearch_WrongSymlinkDeletesNoFiles(t *testing.T) {
 }
 
 func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	id, words := s.OpenDirect(t), []string{}
 	for letter := 'a'; letter <= 'z'; letter++ { // Each has a row of its own, which fills a block.

@@ -44,6 +44,7 @@ func (s *testServer) wantFound(t *testing.T, word string) {
 }
 
 func TestSearch_PurgesDeletedWords(t *testing.T) {
+	t.Parallel()
 	for _, erased := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		id, seq := s.sendIndexedOnly(t, "kingfisher")
@@ -63,6 +64,7 @@ func TestSearch_PurgesDeletedWords(t *testing.T) {
 }
 
 func TestSearch_RebuildsOnRequest(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.sendIndexedOnly(t, "kingfisher")
 	var out bytes.Buffer
@@ -75,6 +77,7 @@ func TestSearch_RebuildsOnRequest(t *testing.T) {
 }
 
 func TestSearch_RebuildsCorruptIndex(t *testing.T) {
+	t.Parallel()
 	for name, spoil := range map[string]func(file string, content []byte) []byte{
 		"cut off in a write": func(file string, b []byte) []byte {
 			if filepath.Ext(file) == ".sst" {
@@ -101,6 +104,7 @@ func TestSearch_RebuildsCorruptIndex(t *testing.T) {
 }
 
 func TestSearch_RefusesRebuildOnFullDisk(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "storage.min_free_bytes=1024GiB")
 	if !s.DB.Low() {
 		t.Skip("this disk has more room than a server can be told to keep")
@@ -111,6 +115,7 @@ func TestSearch_RefusesRebuildOnFullDisk(t *testing.T) {
 }
 
 func TestSearch_KeepsNoIndexWhenDisabled(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.sendIndexedOnly(t, "kingfisher")
 	s.Close(t)

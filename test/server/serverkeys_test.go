@@ -12,6 +12,7 @@ import (
 var allScopes = []string{"read", "write", "users", "sign_in", "system", "moderate"}
 
 func TestServerKeys_ManageUsers(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.policy.create_users=false")
 	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	app, asDan := bearer(key), bearer(key, "dan")
@@ -44,6 +45,7 @@ func TestServerKeys_ManageUsers(t *testing.T) {
 }
 
 func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.ask_age=true", "tenants.demo.policy.min_age=13")
 	with := func(scope string) []string {
 		return bearer(s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, ""))
@@ -56,6 +58,7 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 
 // Each method is called with an empty request, which must not break it either.
 func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.OpenDirect(t)
 	ann, err := s.UserToken("ann")
@@ -84,6 +87,7 @@ func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 }
 
 func TestServerKeys_RespectNetworkAndRevocation(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	try := func(key string, status int) {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 )
 
 func TestSignIn_ReservesLocalhostPort(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	port := strings.TrimPrefix(s.SignInURL(), "http://localhost:")
 	for _, host := range []string{"::1", "::"} {

@@ -9,6 +9,7 @@ import (
 const installation = `"installation":{"secret":"twenty-two or more characters"}`
 
 func TestSignIn_CookieIsHTTPOnlyAndNeedsInstallation(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.url=https://chat.example")
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"cookie":true,"proof":{"name":"gardener","answer":"correct horse"}}`
 	in := s.Post(t, "SignIn.Finish", signUp).Want(t, 200, "created")
@@ -32,12 +33,14 @@ func TestSignIn_CookieIsHTTPOnlyAndNeedsInstallation(t *testing.T) {
 }
 
 func TestSignIn_IsOffWithExternalAccounts(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	s.Post(t, "SignIn.Methods", `{}`).Want(t, 200, "{}")
 	s.Post(t, "SignIn.UseLink", `{`+installation+`}`).Want(t, 404, "accounts")
 }
 
 func TestSignIn_SecuritySettingsWorkOnFullDisk(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	signUp := `{` + installation + `,"request_id":"1","sign_up":true,"proof":{"name":"gardener","answer":"correct horse"}}`
 	token := s.Post(t, "SignIn.Finish", signUp).Want(t, 200, "created").Field("access_token")
@@ -53,6 +56,7 @@ func TestSignIn_SecuritySettingsWorkOnFullDisk(t *testing.T) {
 }
 
 func TestSignIn_ReportsMailFailure(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.sign_in.mail.server=127.0.0.1:1", "tenants.demo.sign_in.mail.from=kith@example.org")
 	for _, to := range []string{"ann", "bob", "cat"} {
 		s.Post(t, "SignIn.SendCode", `{`+installation+`,"to":"`+to+`@example.org"}`).Want(t, 503, "")

@@ -59,6 +59,7 @@ func wantSignedOut(t *testing.T, err error) {
 
 // A laptop is stolen. It has connections at every door, and the server remembers its token.
 func TestSignOut_AppliesToEveryTransport(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	phone, laptop := s.DeviceToken(t, "ann", "phone", time.Hour), s.DeviceToken(t, "ann", "laptop", time.Hour)
 	var his, ours []*deviceSocket
@@ -113,6 +114,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 
 // Whoever connects at the very moment is refused, or is in and then out.
 func TestSignOut_EndsConcurrentConnections(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for round := range 40 {
 		user := fmt.Sprint("ann", round)
@@ -154,6 +156,7 @@ func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 
 // The answer comes before the end.
 func TestSignOut_RepliesBeforeDisconnecting(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, t.TempDir())
 	for _, url := range s.socketURLs() {
 		for n := range 20 {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestTimers_OverdueRunBeforeServing(t *testing.T) {
+	t.Parallel()
 	const life = 3 * time.Second
 	// One Step then deletes 100 messages, and these need two.
 	settings := []string{"tenants.demo.policy.auto_delete_step=1s", "tenants.demo.policy.step_reads=2000"}

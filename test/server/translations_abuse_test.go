@@ -10,6 +10,7 @@ import (
 )
 
 func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
 	asBob := func(scopes ...string) httpClient {
@@ -24,6 +25,7 @@ func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 }
 
 func TestTranslations_AreWithheldAfterSignOut(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	voice, laptop := b.sendVoice(silentWAV(1)), httpClient{t, b.HTTPURL(), bearer(b.DeviceToken(t, "bob-5582", "laptop", servertest.Timeout))}
 	b.respondWith(func(w http.ResponseWriter, r *http.Request) {
@@ -34,6 +36,7 @@ func TestTranslations_AreWithheldAfterSignOut(t *testing.T) {
 }
 
 func TestTranslations_RefuseCommentsOfProtectedTribe(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", "")
 	b.bob.call("Groups.Join", `{"conversation_id":%s}`, tribe.id)
@@ -51,6 +54,7 @@ func TestTranslations_RefuseCommentsOfProtectedTribe(t *testing.T) {
 }
 
 func TestTranslations_RefusedTextUsesQuota(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t, "tenants.demo.policy.translated_chars_per_day=5000")
 	b.respondWith(fixedResponse(400, "application/json", `{"error":{"code":"content_filter"}}`))
 	seq := b.send(strings.Repeat("rude ", 700))
@@ -60,6 +64,7 @@ func TestTranslations_RefusedTextUsesQuota(t *testing.T) {
 }
 
 func TestTranslations_FailedRecordingUsesQuota(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
 	most, long, broken := b.sendVoice(silentWAV(280)), b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(1))
 	b.transcribe(b.bob, most).Want(t, 200, "stand-in")

@@ -14,6 +14,7 @@ func (b *translationFixture) forward(seq, to string) string {
 }
 
 func TestTranslations_FollowAssistantPrivacyRules(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	group, other := b.group, b.bob.call("Groups.Create", `{"request_id":"other","name":"Other"}`).Field("conversation_id")
 	text, voice := b.send("The key is under the mat"), b.sendVoice(silentWAV(1))
@@ -36,6 +37,7 @@ func TestTranslations_FollowAssistantPrivacyRules(t *testing.T) {
 }
 
 func TestTranslations_CommentNeedsPermissionAndPermanentPost(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", `,"join_rule":"BY_REQUEST"`)
 	b.bob.call("Groups.AskToJoin", `{"conversation_id":%s}`, tribe.id)
@@ -53,6 +55,7 @@ func TestTranslations_CommentNeedsPermissionAndPermanentPost(t *testing.T) {
 }
 
 func TestTranslations_OpenTribeMemberIsNoAcquaintance(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t)
 	tribe := b.ann.createTribe("Paddlers", "")
 	b.bob.call("Groups.Join", `{"conversation_id":%s}`, tribe.id)
@@ -66,6 +69,7 @@ func TestTranslations_OpenTribeMemberIsNoAcquaintance(t *testing.T) {
 }
 
 func TestTranslations_AreModerated(t *testing.T) {
+	t.Parallel()
 	b := newTranslationFixture(t, append(moderationWebhook(t, func(text string) bool {
 		wantContains(t, "what the reviewer has got", text, "!hello", "!overheard")
 		return false

@@ -68,6 +68,7 @@ var smugglingAttacks = []struct{ name, old, new string }{
 }
 
 func TestTransports_RejectRequestSmuggling(t *testing.T) {
+	t.Parallel()
 	n := startWithDefaults(t)
 	listeners := []struct {
 		name, addr, request string

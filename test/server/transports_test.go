@@ -53,6 +53,7 @@ func callsByTransport(t *testing.T, n *testServer, user string) map[string]trans
 }
 
 func TestTransports_ReturnSameResults(t *testing.T) {
+	t.Parallel()
 	n := startWithDefaults(t)
 	ann, bob := callsByTransport(t, n, "ann"), callsByTransport(t, n, "bob")
 	for _, call := range []struct {

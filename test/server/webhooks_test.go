@@ -51,6 +51,7 @@ func (h *webhookEndpoint) await(t *testing.T, text string) (body string) {
 
 // The log of the person is long gone when the endpoint answers again.
 func TestWebhooks_ReportErasedAccounts(t *testing.T) {
+	t.Parallel()
 	h := newWebhookEndpoint(t)
 	h.down.Store(true)
 	s := startServer(t, t.TempDir(), h.settings...)
@@ -71,6 +72,7 @@ func TestWebhooks_ReportErasedAccounts(t *testing.T) {
 }
 
 func TestWebhooks_ReportHiddenRecipients(t *testing.T) {
+	t.Parallel()
 	h := newWebhookEndpoint(t)
 	s := startServer(t, t.TempDir(), h.settings...)
 	id := s.OpenDirect(t)
@@ -90,6 +92,7 @@ func TestWebhooks_ReportHiddenRecipients(t *testing.T) {
 }
 
 func TestWebhooks_OutageDoesNotDelayScheduledMessage(t *testing.T) {
+	t.Parallel()
 	h := newWebhookEndpoint(t)
 	s := startServer(t, t.TempDir(), append(h.settings, "tenants.demo.webhook.check=refuse")...)
 	id := s.OpenDirect(t)
