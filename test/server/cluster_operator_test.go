@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -18,6 +20,7 @@ import (
 	"kith/actors/entity"
 	"kith/internal/cli"
 	"kith/internal/datadir"
+	"kith/internal/server"
 	"kith/internal/server/servertest"
 	"kith/storage"
 )
@@ -358,5 +361,27 @@ func TestCluster_RestoreMergesErasuresOfOtherNode(t *testing.T) {
 	must(t, (&cli.RestoreCmd{Src: backup, Dest: to, Erased: []string{other}}).Execute(io.Discard, io.Discard))
 	if list, err := datadir.ReadErased(datadir.ErasureListsIn(to)...); !slices.Contains(list, erased) {
 		t.Errorf("the new list has %v, %v", list, err)
+	}
+}
+
+// An open store compacts in the background, so it may create files in a directory that is being deleted.
+func TestClusterRecover_ClosesLogBeforeDeletingIt(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	a.invite(t)
+	a.Close(t)
+	events, err := syscall.InotifyInit1(syscall.IN_CLOEXEC | syscall.IN_NONBLOCK)
+	must(t, err)
+	defer syscall.Close(events)
+	must(t, server.Recover(a.Config, a.Log, func(cluster.Recovery) error {
+		// The log is open now. Deleting a file changes its link count, which is IN_ATTRIB.
+		_, err := syscall.InotifyAddWatch(events, filepath.Join(a.Dir, "cluster", "log", "LOCK"), syscall.IN_CLOSE|syscall.IN_ATTRIB)
+		return err
+	}))
+	first := make([]byte, syscall.SizeofInotifyEvent)
+	_, err = syscall.Read(events, first)
+	must(t, err)
+	if mask := binary.NativeEndian.Uint32(first[4:]); mask&syscall.IN_CLOSE == 0 {
+		t.Errorf("the first event of the log's lock file is %#x, want IN_CLOSE", mask)
 	}
 }

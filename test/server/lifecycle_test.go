@@ -2,10 +2,14 @@ package server_test
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os/signal"
+	"runtime"
 	"syscall"
 	"testing"
+	"time"
+	"weak"
 
 	"kith/actors/cluster"
 	"kith/internal/server"
@@ -29,5 +33,29 @@ func TestLifecycle_IgnoresSIGPIPE(t *testing.T) {
 	t.Parallel()
 	if startServer(t, t.TempDir()); !signal.Ignored(syscall.SIGPIPE) {
 		t.Error("SIGPIPE ends the server")
+	}
+}
+
+func TestLifecycle_StoppedServerIsFreed(t *testing.T) {
+	// Not parallel: it forces garbage collections.
+	var nodes []weak.Pointer[server.Node]
+	use := func(t *testing.T, s *testServer) {
+		nodes = append(nodes, weak.Make(s.Node))
+		s.connect(t, "bob", "phone")
+		s.sendDocument(t, "ann", s.OpenDirect(t), "note")
+		s.openConsole(t).request("/admin/overview", "{}")
+	}
+	t.Run("single", func(t *testing.T) { use(t, startServer(t, t.TempDir())) })
+	t.Run("cluster", func(t *testing.T) {
+		a := startNode(t, t.TempDir(), "a")
+		use(t, startNode(t, t.TempDir(), "b", a.invite(t)...).awaitReady(t))
+		use(t, a)
+	})
+	for i, n := range nodes {
+		servertest.Eventually(t, fmt.Sprint("server ", i, " is freed"), func() bool {
+			time.Sleep(100 * time.Millisecond)
+			runtime.GC()
+			return n.Value() == nil
+		})
 	}
 }

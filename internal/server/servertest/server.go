@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"kith/gateway/socket"
 	"kith/internal/config"
@@ -31,7 +32,10 @@ func Start(t testing.TB, c config.Config) (*Server, error) {
 	}
 	must(t, n.Start())
 	s := &Server{n, c.DataDir}
-	t.Cleanup(func() { s.Close(t) })
+	t.Cleanup(func() {
+		s.Close(t)
+		s.Node = nil // Package testing keeps the cleanup functions of a parallel test until all tests have ended.
+	})
 	return s, nil
 }
 
@@ -97,5 +101,6 @@ func (s *Server) WebSocketAddr() string { return s.Socket.Addr(socket.WebSocket)
 // AwaitSettled waits until the server, which must be the leader, has no pending calls or tells.
 func (s *Server) AwaitSettled() {
 	for !s.Host.Leading().Settled() {
+		time.Sleep(time.Millisecond)
 	}
 }
