@@ -38,6 +38,15 @@ func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *sl
 	if c == nil || c.Cluster == 0 {
 		return recoverWithoutIdentity(db, s, agree)
 	}
+	// The log must be closed before it is deleted: an open store creates files in the background.
+	if err := confirmAndApplyLog(ctx, s, f, db, c, log, agree); err != nil {
+		return err
+	}
+	return resetToStandalone(f, db, c)
+}
+
+// confirmAndApplyLog checks that the cluster is lost, asks agree, and applies the log entries that the store lacks.
+func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.DB, c *identity, log *slog.Logger, agree func(Recovery) error) error {
 	r, applied, err := readMembership(db, c.Cluster)
 	if r == nil {
 		return errors.Join(err, errNoMember)
@@ -66,7 +75,7 @@ func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *sl
 			return err
 		}
 	}
-	return resetToStandalone(f, db, c)
+	return nil
 }
 
 var errNoMember = errors.New("this data folder is no member of a cluster, so there is nothing to recover; start it with kith serve")
