@@ -72,7 +72,7 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) Run() error {
 	addrs, err := s.reserve()
 	if err == nil {
-		err = gnet.Rotate(s, addrs,
+		err = s.runEngine(addrs,
 			gnet.WithNumEventLoop(s.cfg.Loops),
 			// Each loop accepts its own connections, so that it can close an excess one
 			// before it accepts the next. The kernel distributes them evenly.
@@ -93,6 +93,22 @@ func (s *Server) Run() error {
 		return errors.New("the network engine stopped unexpectedly; see the log for the cause, which is often too many open files")
 	}
 	return nil
+}
+
+// runEngine runs gnet until it stops, and then removes the engine from gnet's global map, which would keep the whole
+// server in memory. The map is keyed by address. A URL fragment, which gnet otherwise ignores, makes the keys unique,
+// so that another server at the same address is not affected.
+func (s *Server) runEngine(addrs []string, options ...gnet.Option) error {
+	keys := make([]string, len(addrs))
+	for i, addr := range addrs {
+		keys[i] = fmt.Sprintf("%s#%p", addr, s)
+	}
+	err := gnet.Rotate(s, keys, options...)
+	for _, key := range keys {
+		//lint:ignore SA1019 Engine.Stop does not remove the entry.
+		_ = gnet.Stop(context.Background(), key) // It reports that the engine has stopped already.
+	}
+	return err
 }
 
 // Started is closed once the server listens.
