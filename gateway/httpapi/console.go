@@ -87,8 +87,8 @@ func (i *InternalServer) addConsole() error {
 		i.acts[adminPath+name] = action{verb: fasthttp.MethodPost, by: q, console: true}
 	}
 	i.acts[adminPath+"console"] = action{verb: fasthttp.MethodPost, by: JSONHandler(i.sessions.issue)}
-	return readPage(c.Files, func(name string, f *staticFile) {
-		serve := func(ctx *fasthttp.RequestCtx) { f.serve(&exchange{ctx: ctx}) }
+	return walkPage(c.Files, func(name string, file func(*exchange) *problem) {
+		serve := func(ctx *fasthttp.RequestCtx) { file(&exchange{ctx: ctx}) }
 		i.pages[ConsolePath+name], i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve, serve
 	})
 }

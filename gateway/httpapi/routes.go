@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"strings"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
@@ -42,9 +43,10 @@ func (s *Server) addRoutes() {
 			r.requestID = m.New().ProtoReflect().Descriptor().Fields().ByName("request_id")
 		}
 	}
-	s.addPage("/", "index", "text/plain; charset=utf-8",
-		[]byte("This is Kith. POST "+methodPath+"<Service>.<Method> calls a method; GET "+methodPath+" lists them.\n"))
-	s.addPage(methodPath, "methods", "application/json", listPage(Describe(s.registry.PublicMethods())))
+	s.addPage("/", "index", "text/plain; charset=utf-8", func() []byte {
+		return []byte("This is Kith. POST " + methodPath + "<Service>.<Method> calls a method; GET " + methodPath + " lists them.\n")
+	})
+	s.addPage(methodPath, "methods", "application/json", func() []byte { return listPage(Describe(s.registry.PublicMethods())) })
 	s.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
 		return unsupported(fasthttp.StatusUpgradeRequired, "this path is for WebSockets; POST %s<Service>.<Method> calls a method", methodPath)
 	}, fasthttp.MethodGet)
@@ -64,11 +66,12 @@ func (s *Server) rulesAt(path, method string) *entity.Method {
 	return &rules
 }
 
-// addPage adds a page with constant content.
-func (s *Server) addPage(path, name, contentType string, body []byte) {
+// addPage adds a page with constant content, which is rendered at the first request.
+func (s *Server) addPage(path, name, contentType string, render func() []byte) {
+	body := sync.OnceValue(render)
 	s.addRoute(path, name, func(x *exchange) *problem {
 		x.ctx.SetContentType(contentType)
-		x.ctx.SetBody(body)
+		x.ctx.SetBody(body())
 		return nil
 	}, fasthttp.MethodGet, fasthttp.MethodHead)
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"github.com/valyala/fasthttp"
+
+	"kith/actors/entity"
 )
 
 const (
@@ -79,34 +81,46 @@ type coding struct {
 
 // addStaticFiles adds a route for each file of the page.
 func (s *Server) addStaticFiles(files fs.FS) error {
-	return readPage(files, func(name string, f *staticFile) {
-		s.addRoute("/"+name, "page", f.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	return walkPage(files, func(name string, serve func(*exchange) *problem) {
+		s.addRoute("/"+name, "page", serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	})
 }
 
-// readPage calls add with each file of a page. The name of the page itself is empty.
-func readPage(files fs.FS, add func(name string, f *staticFile)) error {
+// walkPage calls add with the handler of each file of a page. The name of the page itself is empty.
+func walkPage(files fs.FS, add func(name string, serve func(*exchange) *problem)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		body, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
-		f := newStaticFile(name, body)
-		if f.kind == "" {
+		if pageTypes[path.Ext(name)] == "" {
 			return fmt.Errorf("the media type of %s is unknown", name)
 		}
-		if strings.HasPrefix(name, hashedFiles) {
-			f.cache = cacheForever
-		}
+		serve := serveLazily(files, name)
 		if name == indexFile {
 			name = ""
 		}
-		add(name, f)
+		add(name, serve)
 		return nil
 	})
+}
+
+// serveLazily returns the handler of a file, which is read at the first request. Reading copies an embedded file to the heap.
+func serveLazily(files fs.FS, name string) func(*exchange) *problem {
+	load := sync.OnceValues(func() (*staticFile, error) {
+		body, err := fs.ReadFile(files, name)
+		f := newStaticFile(name, body)
+		if strings.HasPrefix(name, hashedFiles) {
+			f.cache = cacheForever
+		}
+		return f, err
+	})
+	return func(x *exchange) *problem {
+		f, err := load()
+		if err != nil {
+			return refuse(entity.Internal, "the file cannot be read")
+		}
+		return f.serve(x)
+	}
 }
 
 func newStaticFile(name string, body []byte) *staticFile {
