@@ -332,7 +332,7 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 		return nil
 	}
 	through := g.member.Status().Applied.Index
-	for end := time.Now().Add(purgeWait); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
+	for end := time.Now().Add(cmp.Or(n.Settings.PurgeWait, purgeWait)); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
 	}
 	if g.appliedByAll() < through && !must {
 		return errors.New("the cluster's log is kept for a node that is away, until the next regular purge")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"time"
 )
 
 // Settings are the section "cluster" of the configuration. A single server needs none of them.
@@ -33,6 +34,8 @@ type Settings struct {
 	// KeptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy of the whole store.
 	// Default 256 MiB: some 400,000 messages, which take seconds to apply.
 	KeptLogBytes int64 `toml:"log_retention_bytes"`
+	// PurgeWait is how long a purge of the log waits for other nodes. Zero means 10 s. It is not a setting: tests shorten it.
+	PurgeWait time.Duration `toml:"-"`
 }
 
 // DefaultSettings returns the settings of a single server.

@@ -31,6 +31,8 @@ type Config struct {
 	// fsyncs, so a longer wait means that the disk has a problem, and the client should
 	// try again.
 	CallTimeout time.Duration `toml:"call_timeout"`
+	// UploadStallTimeout is how long an upload may stand still. Zero means 30 s. It is not a setting: tests shorten it.
+	UploadStallTimeout time.Duration `toml:"-"`
 
 	// MaxConns bounds the open connections. 2,048: each takes up to 48 KiB, and
 	// larger bodies and responses 64 MiB together. They count towards the process's limit of open files.

@@ -149,6 +149,7 @@ func (s *Server) upload(x *exchange) *problem {
 func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *problem {
 	c := x.ctx.Conn().(*conn)
 	body := &uploadBody{conn: c, stream: x.ctx.Request.BodyStream(), announced: int64(x.ctx.Request.Header.ContentLength())}
+	body.maxStall = cmp.Or(s.cfg.UploadStallTimeout, stallTimeout)
 	piece.Body = body.until
 	if p := x.checksum(&piece); p != nil {
 		return p
@@ -217,6 +218,7 @@ type uploadBody struct {
 	announced int64     // negative: it comes in chunks
 	ctx       context.Context
 	stop      func() bool
+	maxStall  time.Duration
 	began     time.Time
 	bytes     int64
 	whole     bool
@@ -239,7 +241,7 @@ func (b *uploadBody) detach() {
 
 // Read implements io.Reader.
 func (b *uploadBody) Read(to []byte) (n int, err error) {
-	timeout := min(stallTimeout, stallTimeout+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
+	timeout := min(b.maxStall, b.maxStall+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
 	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(timeout)), b.ctx.Err()); err != nil { // In this order.
 		return 0, err
 	}

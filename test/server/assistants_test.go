@@ -303,7 +303,7 @@ func TestAssistants_AnswerSurvivesRestartAndCountsOnce(t *testing.T) {
 	a := newAssistantFixture(t, model)
 	question := a.askUntilStreaming(t, "repeat: after")
 	a.Close(t)
-	a.testServer = startServer(t, a.dir, a.settings...)
+	a.testServer = startServerLater(t, a.dir, 10*time.Second, a.settings...) // An interrupted answer is retried after 10 s.
 	if got := a.awaitAnswer(t, a.chat, question); got.Label.Ending != "COMPLETE" || strings.TrimSpace(got.Text) != "after" {
 		t.Errorf("answer = %+v, want the second attempt alone", got)
 	}

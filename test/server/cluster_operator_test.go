@@ -134,11 +134,16 @@ func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
 // With c away for the purge, a drops its log. Then b goes, so that c has to get its copy without a leader.
 func TestCluster_NodeFarBehindFetchesSnapshot(t *testing.T) {
 	t.Parallel()
-	a, b, c := startCluster(t)
+	cfg := servertest.Config(t, t.TempDir(), "cluster.name=a")
+	cfg.Cluster.PurgeWait = time.Millisecond
+	a, err := startWithConfig(t, cfg)
+	must(t, err)
+	b, c := a.addTwoNodes(t)
 	a.makeLeader(t)
 	id := a.OpenDirect(t)
 	c.Close(t)
 	seq := a.SendText(t, "ann", id, "while c was away")
+	a.wantEqualStores(t, 2)
 	must(t, a.Host.PurgeLog(t.Context(), true))
 	if err := c.restart(t).awaitFailure(t); !errors.Is(err, cluster.ErrBehind) {
 		t.Fatal(err)

@@ -216,14 +216,6 @@ func TestCluster_NodeWithoutQuorumDisconnectsClients(t *testing.T) {
 	})
 }
 
-// A skewedClock is some time ahead.
-type skewedClock struct {
-	host.Clock
-	by time.Duration
-}
-
-func (c skewedClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
-
 func TestCluster_NodeWithSkewedClockDoesNotLead(t *testing.T) {
 	t.Parallel()
 	a, _, c := startCluster(t)
@@ -267,3 +259,11 @@ func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
 		return err != nil && strings.Contains(err.Error(), "the disk is nearly full")
 	})
 }
+
+// A skewedClock is some time ahead.
+type skewedClock struct {
+	host.Clock
+	by time.Duration
+}
+
+func (c skewedClock) Now() time.Time { return c.Clock.Now().Add(c.by) }

@@ -130,7 +130,10 @@ func TestUploads_Resume(t *testing.T) {
 
 func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 	t.Parallel()
-	s, file := startServer(t, t.TempDir()), randomBytes(100)
+	cfg, file := servertest.Config(t, t.TempDir()), randomBytes(100)
+	cfg.HTTP.UploadStallTimeout = 3 * time.Second
+	s, err := startWithConfig(t, cfg)
+	must(t, err)
 	ann := s.clientFor(t, "ann")
 	ref := ann.beginUpload(len(file))
 	c := ann.stallUpload(ref, len(file), file[:40])
@@ -140,7 +143,6 @@ func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 	servertest.ReadResponse(t, resp).Want(t, 408, "too slowly")
 	s.wantFileProblem(t, "stalled")
 
-	ann = s.clientFor(t, "ann") // The first token may have expired.
 	ann.patch(ref, 40, file[40:]).Want(t, 204, "")
 	ann.wantFile("/v1/files/"+ref, file)
 }

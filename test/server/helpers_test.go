@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/host"
 	"kith/gateway/auth"
 	"kith/gateway/client"
 	"kith/gateway/httpapi"
@@ -211,4 +212,28 @@ func (p httpClient) call(method, format string, args ...any) servertest.Response
 func (s *testServer) callWithToken(t *testing.T, token, method, request string) error {
 	_, err := client.Post(t.Context(), s.HTTPURL(), token, method, []byte(request))
 	return err
+}
+
+// startServerLater starts a server as if some time had passed, so that a test need not wait for a timer.
+func startServerLater(t *testing.T, dir string, by time.Duration, set ...string) *testServer {
+	t.Helper()
+	cfg := servertest.Config(t, dir, set...)
+	cfg.Clock = laterClock{host.SystemClock(), by}
+	s, err := startWithConfig(t, cfg)
+	must(t, err)
+	return s
+}
+
+// laterClock advances the uptime together with the time, so that a server trusts it at once.
+type laterClock struct {
+	host.Clock
+	by time.Duration
+}
+
+func (c laterClock) Now() time.Time { return c.Clock.Now().Add(c.by) }
+
+func (c laterClock) Status() host.ClockStatus {
+	status := c.Clock.Status()
+	status.Uptime += c.by
+	return status
 }

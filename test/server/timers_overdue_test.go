@@ -10,7 +10,7 @@ import (
 
 func TestTimers_OverdueRunBeforeServing(t *testing.T) {
 	t.Parallel()
-	const life = 3 * time.Second
+	const life = time.Minute
 	// One Step then deletes 100 messages, and these need two.
 	settings := []string{"tenants.demo.policy.auto_delete_step=1s", "tenants.demo.policy.step_reads=2000"}
 	s := startServer(t, t.TempDir(), settings...)
@@ -26,9 +26,7 @@ func TestTimers_OverdueRunBeforeServing(t *testing.T) {
 	s.MustCall(t, "ann", "Messages.Forward", fmt.Sprintf(forward, chat, chat, seq+strings.Repeat(","+seq, 99)), new(any))
 	s.SendText(t, "ann", chat, "more tulips")
 	s.Close(t)
-	time.Sleep(life) // A node has the machine's clock.
-
-	s = startServer(t, s.Dir, settings...)
+	s = startServerLater(t, s.Dir, life, settings...)
 	for _, id := range []json.Number{chat, group.ID} {
 		if got, err := s.Call("bob", "Messages.History", `{"conversation_id":`+id.String()+`,"limit":1}`); err != nil || strings.Contains(got, "tulips") {
 			t.Errorf("bob reads %s: %v", got, err)
