@@ -83,7 +83,7 @@ func startCluster(t *testing.T) (a, b, c *testServer) {
 		must(t, err)
 		return start(name, "cluster.listen="+servertest.UniqueAddr(), "cluster.join="+invitation)
 	}
-	a = start("a")
+	a = start("a", "listen.ws="+servertest.UniqueAddr()) // Clients keep dialling it after it has stopped.
 	b, c = join("b"), join("c")
 	for _, s := range []*testServer{a, b, c} {
 		servertest.Eventually(t, "the cluster is healthy", func() bool {

@@ -42,7 +42,7 @@ func startClusterWithLag(t *testing.T) (a, c *testServer, lag *sync.RWMutex) {
 	t.Cleanup(func() { front.Close() })
 	a, lag = startNode(t, t.TempDir(), "a"), &sync.RWMutex{}
 	b := startNode(t, t.TempDir(), "b", a.invite(t)...)
-	own, err := net.Listen("tcp", "127.0.0.1:0")
+	own, err := net.Listen("tcp", servertest.UniqueAddr())
 	must(t, err)
 	must(t, own.Close())
 	go func() {

@@ -226,7 +226,7 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	must(t, os.WriteFile(secret, randomBytes(32), 0o600))
-	set := []string{"cluster.listen=127.0.0.1:0", "cluster.secret_file=" + secret, "cluster.founder=a"}
+	set := []string{"cluster.listen=" + servertest.UniqueAddr(), "cluster.secret_file=" + secret, "cluster.founder=a"}
 	a := startNode(t, t.TempDir(), "a", set...).awaitReady(t)
 	set = append(set, "cluster.join="+a.Host.Status().Nodes[0].Address)
 	all := []*testServer{a, startNode(t, t.TempDir(), "b", set...), startNode(t, t.TempDir(), "c", set...)}
@@ -371,7 +371,7 @@ func TestCluster_RestoreMergesErasuresOfOtherNode(t *testing.T) {
 
 // An open store compacts in the background, so it may create files in a directory that is being deleted.
 func TestClusterRecover_ClosesLogBeforeDeletingIt(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a process that another test starts could keep the file open for a moment.
 	a := startNode(t, t.TempDir(), "a")
 	a.invite(t)
 	a.Close(t)

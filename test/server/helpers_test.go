@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,11 @@ import (
 	"kith/internal/config"
 	"kith/internal/server/servertest"
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // Each server allocates about 10 MB at its start.
+	m.Run()
+}
 
 // testServer adds this package's helpers to a server.
 type testServer struct{ *servertest.Server }

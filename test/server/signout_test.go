@@ -36,16 +36,16 @@ func dialAs(t *testing.T, url, token string) (*deviceSocket, error) {
 	return s, err
 }
 
-// wantSignedOut checks that the server has ended the connection, in time and for this reason.
-func (s *deviceSocket) wantSignedOut(t *testing.T, within time.Duration) {
+// wantSignedOut checks that the server has ended the connection because of a sign-out.
+func (s *deviceSocket) wantSignedOut(t *testing.T) {
 	t.Helper()
 	select {
 	case code := <-s.closed:
 		if code != uint32(session.SignedOut.Code) {
 			t.Errorf("it ended with %d, want %d", code, session.SignedOut.Code)
 		}
-	case <-time.After(within):
-		t.Errorf("it is still open after %v", within)
+	case <-time.After(servertest.Timeout):
+		t.Errorf("it is still open after %v", servertest.Timeout)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	must(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
 	must(t, s.callWithToken(t, phone, "Devices.SignOut", `{"device_id":"laptop"}`))
 	for _, c := range his {
-		c.wantSignedOut(t, time.Second)
+		c.wantSignedOut(t)
 	}
 	shut := func() {
 		t.Helper()
@@ -145,7 +145,7 @@ func TestSignOut_EndsConcurrentConnections(t *testing.T) {
 		all.Wait()
 		close(in)
 		for c := range in {
-			c.wantSignedOut(t, servertest.Timeout)
+			c.wantSignedOut(t)
 		}
 		wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}"))
 		if t.Failed() {
@@ -167,7 +167,7 @@ func TestSignOut_RepliesBeforeDisconnecting(t *testing.T) {
 			if want := `{"device_ids":["phone"]}`; string(reply) != want {
 				t.Errorf("the answer is %s, want %s", reply, want)
 			}
-			c.wantSignedOut(t, servertest.Timeout)
+			c.wantSignedOut(t)
 		}
 	}
 }

@@ -2,10 +2,15 @@ package servertest
 
 import (
 	"fmt"
-	"math/rand/v2"
+	"os"
+	"sync/atomic"
 )
 
-// UniqueAddr returns an address on loopback that nothing else uses, so that the port of a node stays free while it is stopped.
+var addrCount atomic.Uint32
+
+// UniqueAddr returns a loopback address with port 0 on an IP address that no other test uses. The port of a listener there
+// stays free while its server is stopped.
 func UniqueAddr() string {
-	return fmt.Sprintf("127.77.%d.%d:0", rand.IntN(256), 1+rand.IntN(254))
+	n := addrCount.Add(1)
+	return fmt.Sprintf("127.%d.%d.%d:0", 1+os.Getpid()%127, n/254%256, 1+n%254)
 }

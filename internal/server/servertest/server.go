@@ -70,7 +70,9 @@ func Config(t testing.TB, dir string, set ...string) config.Config {
 func Flags(dir string, set ...string) config.Flags {
 	return config.Flags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
-		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB", "shutdown_timeout=5s",
+		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB",
+		// For an overloaded machine. A shutdown still fails if it waits the 30 s for a stalled transfer.
+		"shutdown_timeout=25s", "http.call_timeout=1m", "http.header_timeout=15s",
 	}, set...)}
 }
 

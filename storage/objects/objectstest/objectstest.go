@@ -6,6 +6,7 @@ package objectstest
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -52,7 +53,8 @@ func NewServer(t testing.TB) *Server {
 	}
 	root := t.TempDir()
 	s := &Server{t: t, root: root, Dir: filepath.Join(root, "buckets", "kith")}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	// On an IP address of its own, no other test takes the port while the server is not running.
+	free, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 128+rand.IntN(127), rand.IntN(256), 1+rand.IntN(254)))
 	s.must(err)
 	s.must(free.Close())
 	s.Config = objects.S3Config{URL: "http://" + free.Addr().String(), Bucket: "kith", AccessKey: "kith-test", SecretKeyFile: filepath.Join(root, "secret")}
