@@ -363,8 +363,7 @@ func (m *Memory) originRow() Write {
 // so differs from the stored one. It encodes every row, so only the simulation calls it,
 // after each Step.
 func (m *Memory) CheckFrozen() error {
-	for _, key := range slices.Sorted(maps.Keys(m.rows)) {
-		s := m.rows[key]
+	for _, s := range m.rows {
 		if s.msg == nil {
 			continue
 		}

@@ -149,6 +149,7 @@ func (c ageCorrection) mayEnd() bool {
 }
 
 func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, ages := range [][2]int{{45, 17}, {45, 13}, {17, 13}, {15, 13}, {13, 17}, {15, 45}, {17, 45}} {
 		for _, tie := range relationships {

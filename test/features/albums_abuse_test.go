@@ -141,6 +141,7 @@ func TestAlbums_TrollsCannotEmptyPaddedAlbum(t *testing.T) {
 }
 
 func TestAlbums_RemovalRequestsEndWithinMinimumLimits(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 100)

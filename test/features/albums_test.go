@@ -62,6 +62,7 @@ func (g *albumFixture) requestRemoval(who entity.Caller, id int) *entity.Error {
 }
 
 func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	g := newAlbumFixture(t, 125)
 	for _, p := range g.people {

@@ -1,7 +1,9 @@
 package features_test
 
 import (
+	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -41,11 +43,17 @@ var observers = []string{
 	"blocked",  // has a direct conversation with ann and was blocked by her
 }
 
+var onlyFeature = flag.String("feature", "", "check only this feature's \"noticed\" lines, which are slow")
+
 func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
+	if _, err := os.Stat(featureDir + *onlyFeature); err != nil {
+		t.Fatalf("-feature: %v", err)
+	}
 	covered := map[string][]string{} // the fields that are in a line, by method
 	quiet := map[string][]string{}   // what somebody finds if ann does nothing
-	leftOut := map[string]bool{}     // the features whose lines -run does not select
+	leftOut := map[string]bool{}     // the features whose lines -run or -feature does not select
 	for _, who := range observers {
 		s := newObserverFixture(t)
 		s.skipCall()
@@ -60,6 +68,9 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 		}
 		method, want, text := parseNoticed(line.words)
 		leftOut[line.feature] = true
+		if *onlyFeature != "" && line.feature != *onlyFeature {
+			continue
+		}
 		t.Run(line.feature+" "+method+" "+text, func(t *testing.T) {
 			delete(leftOut, line.feature)
 			var got []string

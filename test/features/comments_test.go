@@ -39,6 +39,7 @@ func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
 }
 
 func TestComments_AllAreDeletedWithPost(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	d := newTribeFixture(t, 4)
 	d.SetLimit("step_writes", 1000)

@@ -55,6 +55,7 @@ func (s *signOutFixture) connect(b deviceToken) *entity.Error {
 // Many devices are signed out and return, more than the server stores individually. Old tokens
 // are never accepted, and devices that were not signed out stay signed in.
 func TestDevices_SignOutInvalidatesOlderTokens(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := &signOutFixture{server: newServer(t), now: 1_767_225_600}
 	pol, _ := policy.Profile("bench")

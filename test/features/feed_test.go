@@ -80,6 +80,7 @@ func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 
 // No moderator can see such posts, or delete them.
 func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	for i := range 3000 {

@@ -178,6 +178,7 @@ func (c *hostFixture) createGroup(name string, n int) uint64 {
 
 // TestGroups_ThousandsOfMembers invites all members of one group to another, sends a message
 // there, and dissolves it.
+// It counts allocations, so it is not parallel.
 func TestGroups_ThousandsOfMembers(t *testing.T) {
 	c := newHostFixture(t)
 	many, owner := *members, c.person(0)

@@ -273,6 +273,7 @@ func TestGroups_JoinRequestCarriesNoTextToMinor(t *testing.T) {
 }
 
 func TestGroups_RolesLinksAndRequestsAreLimited(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")

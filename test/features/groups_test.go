@@ -295,6 +295,7 @@ func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
 // TestGroups_FormerMembersCostNoReads lets more people join and leave a group than the number of rows
 // that a Step may read.
 func TestGroups_FormerMembersCostNoReads(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")

@@ -9,6 +9,7 @@ package features_test
 
 import (
 	"fmt"
+	"runtime/debug"
 	"sync"
 	"testing"
 
@@ -22,6 +23,11 @@ import (
 
 // featureDir contains one folder per feature, with its scripts and its .seen file.
 const featureDir = "../../actors/feature/"
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // The tests allocate much and keep little.
+	m.Run()
+}
 
 // skipIfShort skips a test that needs more than a second of CPU time.
 func skipIfShort(t *testing.T) {

@@ -241,6 +241,7 @@ func newFullMeetupFixture(t *testing.T) *meetupFixture {
 }
 
 func TestMeetups_BusiestMemberLeavesWithinMinimumLimits(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	t.Run("ban", func(t *testing.T) {
 		o := newFullMeetupFixture(t)

@@ -56,6 +56,7 @@ func (o *meetupFixture) countNotified(why pb.PostNotice_Why) (n int) {
 }
 
 func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := newMeetupFixture(t, 351, &pb.CreateMeetupRequest{Seats: 10})
 	for i, p := range o.people[1:] {

@@ -110,6 +110,7 @@ func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 }
 
 func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
 	beyond, step := geo.Point{Lat: 48.861, Lng: 2.352}, 6

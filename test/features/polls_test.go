@@ -7,6 +7,7 @@ import (
 )
 
 func TestPolls_ManyPollsDoNotPreventClearing(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	s.SetLimits(clearingPolicy)

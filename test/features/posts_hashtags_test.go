@@ -47,6 +47,7 @@ func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
 }
 
 func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	d := newAlbumFixture(t, 2)
 	d.SetLimit("step_reads", 2000)

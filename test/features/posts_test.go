@@ -114,6 +114,7 @@ func TestPosts_ForwardedAnswerKeepsLabels(t *testing.T) {
 }
 
 func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	eve, bob := caller(1, "eve"), caller(1, "bob")

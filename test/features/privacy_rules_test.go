@@ -33,6 +33,7 @@ func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {
 }
 
 func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const most, atOnce = 10_000, 100
 	s := newServer(t)

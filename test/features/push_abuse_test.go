@@ -137,6 +137,7 @@ func TestPush_DeletedMentionsAreLimited(t *testing.T) {
 }
 
 func TestPush_RepeatedCausesAreLimited(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for name, pester := range map[string]func(p *pushFixture, tribe, thread uint64){
 		"a mention outranks a comment again and again": func(p *pushFixture, _, thread uint64) {

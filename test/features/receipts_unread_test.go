@@ -133,6 +133,7 @@ func (c *unreadFixture) compare(when string) {
 }
 
 func TestReceipts_UnreadCountIsExact(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for seed := range uint64(2) {
 		c := newUnreadFixture(t, 3, withDropOnRevoke()...)

@@ -15,6 +15,7 @@ import (
 // TestRetention_HoldsForOneYear simulates a year of a town in each product. The simulation checks every day that
 // nothing is older than the product promises, and that nothing is gone too early.
 func TestRetention_HoldsForOneYear(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const days, perDay = 365, 12
 	for _, profile := range []string{"kaliu", "baba", "easemob", "chatters"} {

@@ -63,6 +63,7 @@ func publicMethods(reg *entity.Registry) (names []string) {
 
 // TestMutants activates each mutant in the real code. The simulation must detect it.
 func TestMutants(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	mutanttest.Require(t)
 	const maxSeeds = 200
@@ -79,6 +80,7 @@ func TestMutants(t *testing.T) {
 // The simulation must write a row into every table, where it checks the declared key format, and
 // must call every public method successfully.
 func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const maxSeeds = 1500
 	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator.

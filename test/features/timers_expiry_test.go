@@ -73,6 +73,7 @@ func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
 }
 
 func TestTimers_MessagesOfManyAuthorsExpire(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1200)

@@ -33,6 +33,7 @@ func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 }
 
 func TestTimers_SendsHundredLongMessagesAtOnce(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")

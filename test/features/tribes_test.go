@@ -128,6 +128,7 @@ func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
 }
 
 func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	d := newTribeFixture(t, 12)
 	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
