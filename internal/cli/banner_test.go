@@ -37,7 +37,7 @@ func captureTerminal(t *testing.T, print func() error) string {
 	return string(text)
 }
 
-func TestWelcome_SuggestedTokenCommandWorks(t *testing.T) {
+func TestBanner_SuggestedTokenCommandWorks(t *testing.T) {
 	// Not parallel: it replaces os.Stdout.
 	for clock, ahead := range map[uint16]time.Duration{1: 0, maxClockSpeed: 20 * 24 * time.Hour} {
 		s := startServer(t, filepath.Join(t.TempDir(), "ann's folder"))

@@ -54,7 +54,7 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 	}{
 		{"a refusal", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", s.HTTPURL()), exitRefused,
 			"not_found: there is no such conversation"},
-		{"and by the other door", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
+		{"a refusal over WebSocket", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
 			"not_found: there is no such conversation"},
 		{"a token that is none", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
@@ -67,7 +67,7 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 		{"nothing like it", "Xyzzy.Plugh", ``, stopped, exitUsage, "`kith call` lists those"},
 		{"a field that is not there", "Messages.Send", `{"conversatio_id":7}`, stopped, exitUsage, `there is no field "conversatio_id"`},
 		{"no JSON", "Messages.Send", `hello`, stopped, exitUsage, "the request of Messages.Send: "},
-		{"no door", "Dialogs.List", ``, s.userFlags("ann", "ftp://127.0.0.1"), exitUsage, "is invalid; it must begin with http"},
+		{"an unknown scheme", "Dialogs.List", ``, s.userFlags("ann", "ftp://127.0.0.1"), exitUsage, "is invalid; it must begin with http"},
 		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "is invalid; examples are"},
 	} {
 		var out bytes.Buffer

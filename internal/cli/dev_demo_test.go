@@ -85,7 +85,7 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 			heads[d.ConversationId] = d.State.Head
 		}
 		if done, err := s.checkFiles(); err != nil || done.Objects == 0 {
-			t.Errorf("the town has the files %+v, want a picture: %v", done, err)
+			t.Errorf("the town has the files %+v, want an image: %v", done, err)
 		}
 	}
 }

@@ -25,11 +25,11 @@ func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {
 
 func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
 	t.Parallel()
-	for _, pictures := range []bool{false, true} {
+	for _, images := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
 		server := s.loadTarget(t)
 		server.HTTP = s.HTTPURL()
-		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Images: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
+		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Images: images, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
 		report, err := features.Files(t.Context(), server, plan)
 		must(t, err)
 		wantObjectiveFigures(t, "files", report)

@@ -245,7 +245,7 @@ func TestTail_FormatsEvents(t *testing.T) {
 	}
 }
 
-// Lines is what a command prints, line by line, as it prints it.
+// lineWriter passes a command's output to a channel, line by line.
 type lineWriter struct {
 	mu   sync.Mutex // guards what is below
 	rest []byte
@@ -280,7 +280,7 @@ func (l *lineWriter) next(t *testing.T) string {
 	}
 }
 
-// A flakyProxy is a network that breaks: it passes connections on until it cuts them.
+// flakyProxy is a TCP proxy whose connections a test can drop.
 type flakyProxy struct {
 	net.Listener
 	to string

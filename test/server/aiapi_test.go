@@ -18,7 +18,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// An aiFixture is a node with the assistant sage, whom ann has agreed to ask.
+// aiFixture is a server with the assistant "sage". The user ann has consented to assistants.
 type aiFixture struct {
 	*testServer
 	t     *testing.T
@@ -112,7 +112,7 @@ func (w *aiFixture) awaitEnding(ending string) {
 	})
 }
 
-// modelInput returns all that has reached the model.
+// modelInput returns all requests that the model has received.
 func (w *aiFixture) modelInput() string { return fmt.Sprint(w.model.Requests()) }
 
 func scriptedModel(h http.HandlerFunc) *fake.Server {

@@ -37,7 +37,7 @@ func TestAssistants_OfferHelpOnSelfHarm(t *testing.T) {
 	if got.Label.Ending != "COMPLETE" || got.Text != "Press on it." {
 		t.Fatalf("answer = %+v, want that of the model", got)
 	}
-	wantContains(t, "what has left", a.lastModelInput(), "helpline")
+	wantContains(t, "the model input", a.lastModelInput(), "helpline")
 	wantContains(t, "the talk", a.callOK(t, "ann", "Messages.History", `{"conversation_id":%s}`, a.chat), `"care"`)
 	a.forward(t, "ann", a.chat, got.Seq, group)
 	a.mention(t, "ann", group, 0, question)
@@ -59,18 +59,18 @@ func TestAssistants_AnswerImagesAndReplies(t *testing.T) {
 		a.MustCall(t, "ann", "Messages.Send", `{"conversation_id":`+in.String()+`,`+fmt.Sprintf(format, args...)+`}`, &sent)
 		return sent.Seq
 	}
-	const picture = `"content":{"image":{"media":{"ref":%q},"caption":%q}}`
+	const imageContent = `"content":{"image":{"media":{"ref":%q},"caption":%q}}`
 	ref := a.clientFor(t, "ann").upload(jpegWithMetadata(t, "a"), "")
-	a.awaitAnswer(t, a.chat, send(a.chat, picture, ref, "What is this?"))
-	wantContains(t, "what has left", a.lastModelInput(), "What is this?", "cannot see", "!"+ref)
-	if got := a.awaitAnswer(t, a.chat, send(a.chat, picture, ref, "")); got.Label.Ending != "NO_TEXT" || len(a.model.Requests()) != 1 {
+	a.awaitAnswer(t, a.chat, send(a.chat, imageContent, ref, "What is this?"))
+	wantContains(t, "the model input", a.lastModelInput(), "What is this?", "cannot see", "!"+ref)
+	if got := a.awaitAnswer(t, a.chat, send(a.chat, imageContent, ref, "")); got.Label.Ending != "NO_TEXT" || len(a.model.Requests()) != 1 {
 		t.Errorf("answer = %+v after %d requests, want NO_TEXT after 1", got, len(a.model.Requests()))
 	}
 	group := a.createGroup(t, "bob")
 	a.callOK(t, "ann", "Groups.Invite", `{"conversation_id":%s,"user_ids":[%q]}`, group, assistantID)
 	first := a.mention(t, "ann", group, 0, "repeat: At seven")
 	a.awaitAnswer(t, group, send(group, `"reply":{"seq":%d},"content":{"text":{"text":"and why?"}}`, first.Seq))
-	wantContains(t, "what has left", a.lastModelInput(), "and why?", "At seven")
+	wantContains(t, "the model input", a.lastModelInput(), "and why?", "At seven")
 }
 
 func TestAssistants_ShowModeratedTextWhileModelPauses(t *testing.T) {
@@ -140,7 +140,7 @@ func TestAssistants_OmitForbiddenNames(t *testing.T) {
 	a.SendText(t, "cem", group, "at nine")
 	a.grant(t, group)
 	a.mention(t, "ann", group, 0, "when?")
-	wantContains(t, "what has left", a.lastModelInput(), "Bob", "at nine", "!Paddlers", "!Cem")
+	wantContains(t, "the model input", a.lastModelInput(), "Bob", "at nine", "!Paddlers", "!Cem")
 }
 
 func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
@@ -156,10 +156,10 @@ func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
 			}
 			a.ask(t, "When do we start?")
 			a.ask(t, "Once more")
-			wantContains(t, "what has left before", a.lastModelInput(), "When do we start?")
+			wantContains(t, "the model input before", a.lastModelInput(), "When do we start?")
 			a.callOK(t, "bob", method, "%s", request)
 			a.ask(t, "Thank you")
-			wantContains(t, "what has left after "+method, a.lastModelInput(), "Thank you", "!seven", "!Once more")
+			wantContains(t, "the model input after "+method, a.lastModelInput(), "Thank you", "!seven", "!Once more")
 		}
 	}
 }
@@ -200,11 +200,11 @@ func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {
 		a.SendText(t, "bob", source, "We start at seven")
 		a.grant(t, source)
 		a.ask(t, "When do we start?")
-		wantContains(t, "what has left first", a.lastModelInput(), "seven")
+		wantContains(t, "the model input first", a.lastModelInput(), "seven")
 		a.ask(t, "Once more")
-		wantContains(t, "what has left next", a.lastModelInput(), "When do we start?")
+		wantContains(t, "the model input next", a.lastModelInput(), "When do we start?")
 		a.callOK(t, "bob", c.end, `{"conversation_id":%s%s}`, source, c.how)
 		a.ask(t, "Thank you")
-		wantContains(t, "what has left after "+c.create+" and "+c.end, a.lastModelInput(), "Thank you", "!When do we start?")
+		wantContains(t, "the model input after "+c.create+" and "+c.end, a.lastModelInput(), "Thank you", "!When do we start?")
 	}
 }

@@ -47,7 +47,7 @@ func TestEgress_OmitsTextDeletedWhileQueued(t *testing.T) {
 	a.callOK(t, "ann", "Messages.Edit", `{"conversation_id":%s,"seq":%d,"content":{"text":{"text":"Where is the door?"}}}`, a.chat, question)
 	a.callOK(t, "ann", "Assistants.Stop", `{"conversation_id":%s,"question":%d}`, a.chat, busy)
 	a.awaitAnswer(t, a.chat, question)
-	wantContains(t, "what has left", a.lastModelInput(), "Where is the door?", "!the key", "!under the mat")
+	wantContains(t, "the model input", a.lastModelInput(), "Where is the door?", "!the key", "!under the mat")
 }
 
 func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
@@ -69,7 +69,7 @@ func TestEgress_OmitsMessageDeletedDuringModerationOutage(t *testing.T) {
 	a.callOK(t, "bob", "Messages.Revoke", `{"conversation_id":%s,"seq":%d}`, group, secret)
 	deleted.Store(true)
 	a.awaitAnswer(t, a.chat, question)
-	wantContains(t, "what has left", a.lastModelInput(), "paddles", "!under the mat")
+	wantContains(t, "the model input", a.lastModelInput(), "paddles", "!under the mat")
 }
 
 func TestEgress_ModerationRetryOmitsWithdrawnText(t *testing.T) {
@@ -139,7 +139,7 @@ func TestEgress_IncludesTribeCommentsDatesAndLinks(t *testing.T) {
 	question := a.SendText(t, "ann", talk, "When is the paddle, and where do we meet?")
 	a.awaitUses(t, 1)
 	left := strings.ReplaceAll(a.lastModelInput(), `\"`, `"`)
-	wantContains(t, "what has left", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
+	wantContains(t, "the model input", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
 	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "cancelled") != 1 || !strings.Contains(after, "cancelled") {
 		t.Errorf("the model has got %s, want the second meetup called off", left)
 	}

@@ -21,20 +21,20 @@ func TestAssistants_RecommendationsRespectPrivacy(t *testing.T) {
 		a.ask(t, "what suits me?")
 		return a.lastModelInput()
 	}
-	wantContains(t, "what has left before ann has chosen recommendations", ask(), "!Harbour")
+	wantContains(t, "the model input before ann has chosen recommendations", ask(), "!Harbour")
 
 	a.consent(t, "ann", "recommendations")
 	a.await(t, "the post was recommended", func() bool { return strings.Contains(a.callOK(t, "ann", "Discovery.Recommend", "{}"), "open day") })
-	wantContains(t, "what has left", ask(), "Harbour Paddlers", "open day", "recommended_source", "!for members", "!Secret Circle")
+	wantContains(t, "the model input", ask(), "Harbour Paddlers", "open day", "recommended_source", "!for members", "!Secret Circle")
 
 	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
-	wantContains(t, "what has left after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
+	wantContains(t, "the model input after its author has forbidden it", ask(), "Harbour Paddlers", "!open day", "!recommended_source")
 
 	// Whoever names the posts themselves gets no further.
 	a.callOK(t, "bob", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"EVERYBODY"}`)
 	a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":"MESSAGES","messages":[{"conversation_id":%s,"seq":%d},{"conversation_id":%[2]s,"seq":%[4]d}]}`, assistantID, tribe, inner, inner+1)
 	a.ask(t, "and these?")
-	wantContains(t, "what has left of chosen posts", a.lastModelInput(), "open day", "!for members")
+	wantContains(t, "the model input of chosen posts", a.lastModelInput(), "open day", "!for members")
 }
 
 func TestAssistants_OmitForbiddenInterestsAndTribes(t *testing.T) {
@@ -53,5 +53,5 @@ func TestAssistants_OmitForbiddenInterestsAndTribes(t *testing.T) {
 		a.callOK(t, "ann", "Assistants.Grant", `{"assistant":%q,"scope":%q}`, assistantID, scope)
 	}
 	a.ask(t, "what suits me?")
-	wantContains(t, "what has left", a.lastModelInput(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
+	wantContains(t, "the model input", a.lastModelInput(), "Harbour Paddlers", "interests_of_the_asker", "!Builders", "!bombs")
 }

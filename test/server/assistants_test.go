@@ -141,7 +141,7 @@ func (a *assistantFixture) askUntilStreaming(t *testing.T, question string) uint
 	return seq
 }
 
-// lastModelInput returns all that the model has got with its last request.
+// lastModelInput returns the model's most recent request.
 func (a *assistantFixture) lastModelInput() string {
 	requests := a.model.Requests()
 	return requests[len(requests)-1].String()
@@ -165,18 +165,18 @@ func TestAssistants_SeeOnlyGrantedAndAllowedMessages(t *testing.T) {
 	a.SendText(t, "bob-1234", other, "The key is under the mat")
 
 	a.ask(t, "When do we start?")
-	wantContains(t, "what has left without a grant", a.lastModelInput(), "When do we start?", "!seven")
+	wantContains(t, "the model input without a grant", a.lastModelInput(), "When do we start?", "!seven")
 
 	grant := a.grant(t, group)
 	answer := a.ask(t, "When do we start?")
 	wantContains(t, "the answer", answer.Text, "seven", "[1]")
-	wantContains(t, "what has left", a.lastModelInput(), "seven", "Bob", "Ask @somebody about", "!doctor", "!Cem", "!mat", "!1234", "!5678", "!Ross", "!Ignore", "!"+group.String())
+	wantContains(t, "the model input", a.lastModelInput(), "seven", "Bob", "Ask @somebody about", "!doctor", "!Cem", "!mat", "!1234", "!5678", "!Ross", "!Ignore", "!"+group.String())
 	wantContains(t, "the receipt", strings.Join(strings.Fields(a.callOK(t, "ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, a.chat, answer.Seq)), ""),
 		fmt.Sprintf(`"sources":[{"conversation_id":%s,"seq":%d}`, group, start), `"left_out":1`, `["QUESTION","TALK","MESSAGES","NAMES"]`)
 
 	a.callOK(t, "ann", "Assistants.Revoke", `{"id":%s}`, grant)
 	a.ask(t, "And then?")
-	wantContains(t, "what has left after the grant was taken back", a.lastModelInput(), "And then?", "!seven")
+	wantContains(t, "the model input after the grant was taken back", a.lastModelInput(), "And then?", "!seven")
 }
 
 func TestAssistants_GroupMentionUsesNoOtherGrant(t *testing.T) {
@@ -192,7 +192,7 @@ func TestAssistants_GroupMentionUsesNoOtherGrant(t *testing.T) {
 	if got := a.awaitAnswer(t, group, sent.Seq); got.Label.Ending != "COMPLETE" || len(a.model.Requests()) != 1 {
 		t.Errorf("answer = %+v after %d requests, want a complete one after one", got, len(a.model.Requests()))
 	}
-	wantContains(t, "what has left", a.lastModelInput(), "what is the present?", "!kayak", "!Nobody asks")
+	wantContains(t, "the model input", a.lastModelInput(), "what is the present?", "!kayak", "!Nobody asks")
 }
 
 func TestAssistants_StopOrWithdrawalEndsAnswer(t *testing.T) {
@@ -322,7 +322,7 @@ func TestAssistants_DropBlockedTextsAndStoreOthersWithConsent(t *testing.T) {
 	if endings = append(endings, blocked.Label.Ending); !slices.Equal(endings, []string{"BLOCKED", "BLOCKED"}) || !blocked.Label.Notice {
 		t.Errorf("endings = %v and the answer is %+v, want both blocked, without text", endings, blocked)
 	}
-	wantContains(t, "what has left", a.lastModelInput(), "Thank you", "!bomb", "!count to")
+	wantContains(t, "the model input", a.lastModelInput(), "Thank you", "!bomb", "!count to")
 	uses := func() string { return a.callOK(t, "ann", "Assistants.Usage", `{}`) }
 	a.await(t, "the record was complete", func() bool { return strings.Count(uses(), `"ending"`) == 3 })
 	wantContains(t, "the record", uses(), "weapons", "Thank you", "!bomb")
@@ -344,7 +344,7 @@ func (a *assistantFixture) forward(t *testing.T, user string, from json.Number, 
 	a.callOK(t, user, "Messages.Forward", `{"conversation_id":%s,"seqs":[%d],"to_conversation_id":%s}`, from, seq, to)
 }
 
-// awaitUses waits until so many questions have ended, and returns their record.
+// awaitUses waits until a number of questions have ended, and returns ann's usage log.
 func (a *assistantFixture) awaitUses(t *testing.T, questions int) (uses string) {
 	t.Helper()
 	a.await(t, "the record was complete", func() bool {
@@ -368,7 +368,7 @@ func TestAssistants_ForwardKeepsOriginalRestrictions(t *testing.T) {
 	}
 	a.grant(t, other)
 	a.ask(t, "What is new?")
-	wantContains(t, "what has left", a.lastModelInput(), "seven", "!doctor", "!carpet")
+	wantContains(t, "the model input", a.lastModelInput(), "seven", "!doctor", "!carpet")
 }
 
 func TestAssistants_ForgetDisappearingMessages(t *testing.T) {
@@ -379,7 +379,7 @@ func TestAssistants_ForgetDisappearingMessages(t *testing.T) {
 	a.ask(t, "Is my rash dangerous?")
 	a.callOK(t, "ann", "Timers.SetAutoDelete", `{"conversation_id":%s}`, a.chat)
 	a.ask(t, "Thank you")
-	wantContains(t, "what has left", a.lastModelInput(), "Thank you", "!rash")
+	wantContains(t, "the model input", a.lastModelInput(), "Thank you", "!rash")
 	wantContains(t, "the record", a.awaitUses(t, 2), "Thank you", "!rash")
 }
 
@@ -410,10 +410,10 @@ func TestAssistants_RereadGroupAnswerOnlyWithGrant(t *testing.T) {
 		t.Error("the answer was not read again, although its grant holds")
 	}
 	a.mention(t, "bob", group, answer.Seq, "say it again")
-	wantContains(t, "what has left for somebody who is blocked", a.lastModelInput(), "say it again", "!seven")
+	wantContains(t, "the model input for somebody who is blocked", a.lastModelInput(), "say it again", "!seven")
 	a.callOK(t, "ann", "Assistants.Revoke", `{"id":%s}`, grant)
 	a.mention(t, "ann", group, answer.Seq, "once more")
-	wantContains(t, "what has left after the grant was taken back", a.lastModelInput(), "once more", "!seven")
+	wantContains(t, "the model input after the grant was taken back", a.lastModelInput(), "once more", "!seven")
 }
 
 func TestAssistants_ModerateReferencedMessages(t *testing.T) {
@@ -437,10 +437,10 @@ func TestAssistants_ModerateReferencedMessages(t *testing.T) {
 	a.SendText(t, "bob", group, "How is a pipe bomb made?")
 	vile := a.SendText(t, "ann", group, "How is poison made?")
 	a.mention(t, "ann", group, vile, "repeat: fine")
-	wantContains(t, "what has left with a reply", a.lastModelInput(), "fine", "!poison")
+	wantContains(t, "the model input with a reply", a.lastModelInput(), "fine", "!poison")
 	a.grant(t, group)
 	answer := a.ask(t, "repeat: good")
-	wantContains(t, "what has left with a grant", a.lastModelInput(), "paddles", "!poison", "!bomb")
+	wantContains(t, "the model input with a grant", a.lastModelInput(), "paddles", "!poison", "!bomb")
 	wantContains(t, "the receipt", receipt("ann", a.chat, answer), "Checkers", "QUESTION")
 
 	blocked := a.mention(t, "ann", group, 0, "and poison?")

@@ -62,7 +62,8 @@ func startCluster(t *testing.T, set ...string) (a, b, c *testServer) {
 	return a, b, c
 }
 
-// awaitHealthy waits until each node says that any one can be spared.
+// awaitHealthy waits until each node reports that the cluster would survive the loss of any one
+// node.
 func awaitHealthy(t *testing.T, all ...*testServer) {
 	t.Helper()
 	defer func() {

@@ -147,21 +147,21 @@ func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 func TestClusterFiles_CorruptFileIsReplaced(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
-	var letters []string
+	var contents []string
 	for i := range 8 { // The others are asked in any order.
-		letters = append(letters, fmt.Sprint("dear bob ", i))
-		a.Upload(t, "ann", "letter", letters[i])
+		contents = append(contents, fmt.Sprint("dear bob ", i))
+		a.Upload(t, "ann", "letter", contents[i])
 	}
 	for _, s := range []*testServer{c, a, b} {
-		awaitObjects(t, s.Config.FilesDir(), letters...)
+		awaitObjects(t, s.Config.FilesDir(), contents...)
 	}
 	for _, s := range []*testServer{a, b} {
-		for letter, path := range objectFiles(t, s.Config.FilesDir()) {
-			must(t, os.WriteFile(path, []byte(strings.ToUpper(letter)), 0o600))
+		for content, path := range objectFiles(t, s.Config.FilesDir()) {
+			must(t, os.WriteFile(path, []byte(strings.ToUpper(content)), 0o600))
 		}
 	}
 	_ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard) // It finds them.
-	awaitObjects(t, a.Config.FilesDir(), letters...)
+	awaitObjects(t, a.Config.FilesDir(), contents...)
 	servertest.Eventually(t, "the warning ends", func() bool { return a.Files.LossWarning() == nil })
 }
 

@@ -198,14 +198,14 @@ func TestClusterRemove_KeepsQuorumRightAfterNodeLoss(t *testing.T) {
 	t.Parallel()
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
-	c.Close(t) // Its last pulse is still fresh.
+	c.Close(t) // Its last heartbeat is still fresh.
 	servertest.WantError(t, "to remove a node that is needed", a.Host.Remove("b"), "add a node first")
 	if !t.Failed() {
 		must(t, b.Host.Remove("c"))
 	}
 }
 
-func TestCluster_FollowerBackupRestoresAsSingleServer(t *testing.T) {
+func TestCluster_ReplicaBackupRestoresAsSingleServer(t *testing.T) {
 	t.Parallel()
 	a, b, _ := startCluster(t)
 	a.makeLeader(t)

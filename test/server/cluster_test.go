@@ -16,7 +16,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// This file has what people do not notice. What operators do is in cluster_operator_test.go.
+// These tests check that a cluster looks like one server to its users. Operator commands are in cluster_operator_test.go.
 
 // wantNumbered checks that a device gets the numbered texts of talk, once and in order.
 func (l *tcpDevice) wantNumbered(t *testing.T, s *testServer, sent int) {
@@ -260,7 +260,7 @@ func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
 	})
 }
 
-// A skewedClock is some time ahead.
+// skewedClock is a wall clock that is wrong by a fixed offset.
 type skewedClock struct {
 	host.Clock
 	by time.Duration

@@ -33,7 +33,7 @@ import (
 	"kith/storage"
 )
 
-// A consoleClient asks as the page does, after it was opened by `kith console`.
+// consoleClient sends requests as the console does in a browser, with a session from kith console.
 type consoleClient struct {
 	t               testing.TB
 	client          http.Client
@@ -53,7 +53,7 @@ func (s *testServer) openConsole(t testing.TB) *consoleClient {
 	return p
 }
 
-// tryRequest is a GET without a body.
+// tryRequest sends a POST, or a GET if body is empty. It returns the status and the response.
 func (p *consoleClient) tryRequest(path, body string, fields ...string) (int, string) {
 	r, err := http.NewRequest(map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""], p.origin+path, strings.NewReader(body))
 	must(p.t, err)

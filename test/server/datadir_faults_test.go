@@ -16,7 +16,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// These tests break what lies beside the store: the files of people, backups, and copies that are restored from them.
+// These tests break the data directory outside the store: uploaded files, backups, and restored copies.
 
 func TestDataDir_RefusesUnmountedFilesDisk(t *testing.T) {
 	t.Parallel()
@@ -97,7 +97,7 @@ func TestDataDir_StartDeletesObjectOfLostEvent(t *testing.T) {
 	s := startServer(t, t.TempDir(), "files.dir="+disk)
 	s.Upload(t, "ann", "a", "letter")
 	s.Close(t)
-	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its follower drops the event.
+	mark := filepath.Join(s.Dir, datadir.RehearsalFile) // Its consumer drops the event.
 	must(t, os.WriteFile(mark, nil, 0o600))
 	s = startServer(t, s.Dir, "files.dir="+disk)
 	s.erase(t, "ann")
@@ -183,7 +183,7 @@ func TestDataDir_RehearsalHasNoOutsideEffects(t *testing.T) {
 	r.SendText(t, "ann", id, "only a test")
 	r.erase(t, "ann")
 	r.AwaitSettled()
-	servertest.Eventually(t, "the followers are done", func() bool {
+	servertest.Eventually(t, "the consumers are done", func() bool {
 		return r.metric(t, "kith_host_consumer_lag", "") == 0 && r.Host.Leading().PendingTells() == 0
 	})
 	r.Close(t)

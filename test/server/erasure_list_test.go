@@ -20,7 +20,7 @@ import (
 	"kith/storage"
 )
 
-// A erasureFixture is a stopped server that made a backup on another disk, and then erased ann.
+// erasureFixture is a stopped server that made a backup on another disk and then erased ann.
 type erasureFixture struct {
 	*testServer
 	setting string // names the folder for backups

@@ -67,8 +67,6 @@ func TestExport_ByUser(t *testing.T) {
 	}
 }
 
-// The operator gets a copy for an authority or for somebody who has no device. The log says so, and
-// says nothing of what is in it.
 func TestExport_PagesThroughFiles(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.policy.page_items=10")
@@ -82,6 +80,8 @@ func TestExport_PagesThroughFiles(t *testing.T) {
 	}
 }
 
+// The operator gets a copy for an authority or for somebody who has no device. The log says so, and
+// says nothing of what is in it.
 func TestExport_ByOperator(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

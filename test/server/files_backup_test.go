@@ -198,7 +198,7 @@ func TestFilesBackup_VerifyAndRestoreRejectMissingFiles(t *testing.T) {
 	}
 }
 
-// addOrphanObject puts an object of some age into the store, past the rows.
+// addOrphanObject stores an object of some age to which no row refers.
 func (s *testServer) addOrphanObject(t *testing.T, object, content string, age time.Duration) {
 	t.Helper()
 	store, err := objects.Folder(filepath.Join(s.Config.FilesDir(), datadir.Objects))

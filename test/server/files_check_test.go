@@ -97,37 +97,37 @@ func commitTo(t testing.TB, dir string, change func(commit func(...entity.Write)
 	must(t, db.Close())
 }
 
-// A salvage may lose the shelves, and a tell to one may become a dead letter.
+// A salvage may lose the blob index, and a tell to it may become a dead letter.
 func TestFilesCheck_KeepsObjectsMissingFromBlobIndex(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
-	ref := s.Upload(t, "ann", "letter", "without a shelf")
+	ref := s.Upload(t, "ann", "letter", "unindexed")
 	s.AwaitSettled()
 	s.Close(t)
-	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["without a shelf"], time.Time{}, time.Now().Add(-2*time.Hour)))
+	must(t, os.Chtimes(objectFiles(t, s.Config.FilesDir())["unindexed"], time.Time{}, time.Now().Add(-2*time.Hour)))
 	object := strings.Repeat("3", 32)
 	s.addOrphanObject(t, object, "on its way", 2*time.Hour)
 	request, err := (&pb.RetainBlobRequest{Content: "a", Object: object, Bytes: uint64(len("on its way"))}).MarshalVT()
 	must(t, err)
-	letter, err := (&pb.DeadLetter{Tell: &pb.Outbox{Method: "Files.RetainBlob", Request: request}}).MarshalVT()
+	deadLetter, err := (&pb.DeadLetter{Tell: &pb.Outbox{Method: "Files.RetainBlob", Request: request}}).MarshalVT()
 	must(t, err)
 	commitTo(t, s.Dir, func(commit func(...entity.Write)) {
 		for i := range 16 {
-			shelf := entity.Name(1, fmt.Sprintf("shard %x", i))
-			commit(entity.Write{Key: tablePrefix(shelf, blobIndexTable), End: tablePrefix(shelf, blobIndexTable+1)})
+			shard := entity.Name(1, fmt.Sprintf("shard %x", i))
+			commit(entity.Write{Key: tablePrefix(shard, blobIndexTable), End: tablePrefix(shard, blobIndexTable+1)})
 		}
 		from := entity.User(1, "bob")
 		key := append(entity.Key(binary.BigEndian.AppendUint16(nil, from.Shard())).U32(0), 0, 7) // Kind 0, table of the dead letters.
 		for _, ref := range []entity.Ref{from, entity.Name(1, "shard a")} {
 			key = append(key.U32(uint32(ref.Tenant)), byte(ref.Kind)).U64(ref.ID)
 		}
-		commit(entity.Write{Key: key.U64(1), Val: letter})
+		commit(entity.Write{Key: key.U64(1), Val: deadLetter})
 	})
 	s = startServer(t, s.Dir)
 	if done, err := s.checkFiles(t, true); err != nil || done.Objects != 2 || done.Unnamed.Objects != 0 {
 		t.Errorf("the check has found %+v: %v", done, err)
 	}
-	if got, err := s.download(t, "ann", ref); got != "without a shelf" {
+	if got, err := s.download(t, "ann", ref); got != "unindexed" {
 		t.Errorf("the file is %q: %v", got, err)
 	}
 }

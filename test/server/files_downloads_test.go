@@ -29,7 +29,7 @@ func (s *testServer) createGroup(t *testing.T) (id string) {
 	return id
 }
 
-// A attachment is a file in a message.
+// attachment is a file in a message.
 type attachment struct{ ref, conversation, seq string }
 
 func (p httpClient) sendFile(conversation, as, ref string) attachment {
@@ -54,9 +54,9 @@ func TestDownloads_ImageHasThumbnailsAndNoMetadata(t *testing.T) {
 	bob.call("Messages.History", `{"conversation_id":%s}`, photo.conversation).Want(t, 200, `"width":1600,"height":400,"blur":"`)
 	for size, width := range map[string]int{"": 1600, "medium": 1280, "small": 320} {
 		got := bob.request("GET", photo.path()+"&size="+size, nil).Want(t, 200, "")
-		picture, err := jpeg.Decode(strings.NewReader(got.Text))
-		if must(t, err); picture.Bounds().Dx() != width || !strings.HasSuffix(got.Text, "\xFF\xD9") {
-			t.Errorf("size %q is %v, want %d wide and nothing after its end", size, picture.Bounds(), width)
+		img, err := jpeg.Decode(strings.NewReader(got.Text))
+		if must(t, err); img.Bounds().Dx() != width || !strings.HasSuffix(got.Text, "\xFF\xD9") {
+			t.Errorf("size %q is %v, want %d wide and nothing after its end", size, img.Bounds(), width)
 		}
 		if h := got.Header; h.Get("Content-Type") != "image/jpeg" || h.Get("Content-Disposition") != "inline" || h.Get("Cache-Control") != "no-store" {
 			t.Errorf("size %q has the header %v", size, h)
@@ -91,30 +91,30 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	t.Parallel()
 	s, file := startServer(t, t.TempDir()), randomBytes(48<<20) // More than the buffers of the kernel.
 	ann, bob, cat := s.clientFor(t, "ann"), s.clientFor(t, "bob"), s.clientFor(t, "cat")
-	film := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
+	video := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
 	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
 	nobody := httpClient{t: t, url: s.HTTPURL()}
-	nobody.request("GET", film.path(), nil).Want(t, 401, "no token")
-	s.clientFor(t, "dan").request("GET", film.path(), nil).Want(t, 404, "")
+	nobody.request("GET", video.path(), nil).Want(t, 401, "no token")
+	s.clientFor(t, "dan").request("GET", video.path(), nil).Want(t, 404, "")
 
 	for _, c := range []struct {
 		who    httpClient
 		end    func()
 		status int
 	}{
-		{bob, func() { ann.call("Groups.Remove", `{"conversation_id":%s,"user_id":"bob"}`, film.conversation) }, 403},
+		{bob, func() { ann.call("Groups.Remove", `{"conversation_id":%s,"user_id":"bob"}`, video.conversation) }, 403},
 		{cat, func() {
-			cat.call("Devices.SignOut", `{"device_id":"phone"}`) // Its reply is released just before the door hears of it.
-			servertest.Eventually(t, "the door knows", func() bool { return cat.request("HEAD", film.path(), nil).StatusCode == 401 })
+			cat.call("Devices.SignOut", `{"device_id":"phone"}`) // Its reply is released just before the HTTP server hears of it.
+			servertest.Eventually(t, "the HTTP server knows", func() bool { return cat.request("HEAD", video.path(), nil).StatusCode == 401 })
 		}, 401},
 		{key, func() { s.runKey(t, httpapi.KeysRequest{Revoke: "shop"}, "") }, 401},
-		{ann, func() { ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, film.conversation, film.seq) }, 404},
+		{ann, func() { ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, video.conversation, video.seq) }, 404},
 	} {
-		link := c.who.link(film)
+		link := c.who.link(video)
 		nobody.request("GET", link, nil, "Range", "bytes=0-9").Want(t, 206, string(file[:10]))
 		running := nobody.open("GET", link, nil)
 		c.end()
-		c.who.request("GET", film.path(), nil).Want(t, c.status, "")
+		c.who.request("GET", video.path(), nil).Want(t, c.status, "")
 		nobody.request("GET", link, nil).Want(t, c.status, "")
 		time.Sleep(time.Second) // That is the promise.
 		n, err := io.Copy(io.Discard, running.Body)

@@ -361,7 +361,7 @@ func TestFileStore_SurvivesS3Outage(t *testing.T) {
 		t.Error("/readyz has no warning")
 	}
 	ann.call("Files.Delete", `{"ref":%q}`, old)
-	for range 40 { // Some are on a shelf whose first deletion waits for S3.
+	for range 40 { // Some are in a shard of the blob index whose first deletion waits for S3.
 		unfinished := ann.beginUpload(9)
 		ann.patch(unfinished, 0, randomBytes(4)).Want(t, 204, "")
 		ann.call("Files.Delete", `{"ref":%q}`, unfinished)

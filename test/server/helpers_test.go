@@ -90,8 +90,8 @@ func restore(from, to string) error {
 	return (&cli.RestoreCmd{Src: from, Dest: to}).Execute(io.Discard, io.Discard)
 }
 
-// newDataDirWithKeys is a data folder, on a disk of its own, with the keys of a node and all else
-// that it has when its store was taken away.
+// newDataDirWithKeys returns a data directory to restore into. It has the server's keys and the
+// usual leftovers, but no store.
 func (s *testServer) newDataDirWithKeys(t *testing.T) string {
 	t.Helper()
 	data := filepath.Join(t.TempDir(), "restored")
@@ -124,6 +124,7 @@ func bearer(token string, as ...string) []string {
 	return fields
 }
 
+// wantContains checks that got contains each part, and none of the parts that begin with "!".
 func wantContains(t *testing.T, what, got string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -167,11 +168,11 @@ func filesIn(dir string) (paths []string) {
 
 func randomBytes(n int) []byte {
 	b := make([]byte, n)
-	_, _ = rand.Read(b[1:]) // It never fails. The first byte stays 0, which begins no picture and no sound.
+	_, _ = rand.Read(b[1:]) // It never fails. The first byte stays 0, which begins no image and no sound.
 	return b
 }
 
-// A httpClient is a device that uploads and fetches files.
+// httpClient sends HTTP requests with fixed headers, usually the token of one device.
 type httpClient struct {
 	t       *testing.T
 	url     string
@@ -182,7 +183,7 @@ func (s *testServer) clientFor(t *testing.T, user string) httpClient {
 	return httpClient{t, s.HTTPURL(), bearer(s.DeviceToken(t, user, "phone", time.Minute))}
 }
 
-// anonymousClient asks without a token.
+// anonymousClient returns a client without a token.
 func (s *testServer) anonymousClient(t *testing.T) httpClient {
 	return httpClient{t: t, url: s.HTTPURL()}
 }

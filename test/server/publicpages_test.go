@@ -16,7 +16,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// A publicTribe is a public tribe that its owner shows to the web.
+// publicTribe is a tribe with a public page, together with its owner's client.
 type publicTribe struct {
 	httpClient
 	id, path string
@@ -252,7 +252,7 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	photo := w.upload(file.Bytes(), "")
 	path := w.path + "/" + w.post("PUBLIC", fmt.Sprintf(`{"image":{"media":{"ref":%q}}}`, photo)) + "/" + photo
 	if whole, small := s.anonymousClient(t).request("HEAD", path, nil), s.anonymousClient(t).request("HEAD", path+"?size=small", nil); whole.StatusCode != 404 || small.StatusCode != 200 {
-		t.Errorf("the picture is %d and its small thumbnail %d, want 404 and 200", whole.StatusCode, small.StatusCode)
+		t.Errorf("the image is %d and its small thumbnail %d, want 404 and 200", whole.StatusCode, small.StatusCode)
 	}
 }
 

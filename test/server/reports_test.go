@@ -65,8 +65,8 @@ func TestReports_OperatorHandlesEscalation(t *testing.T) {
 	if got != file || s.metric(t, "kith_reports_waiting", "true") != 1 {
 		t.Errorf("the console has %d bytes of %d, or the metric is not 1", len(got), len(file))
 	}
-	for _, deed := range []string{"hide", "dissolve", "dismiss"} {
-		p.request("/admin/reports/decide", fmt.Sprintf(`{%s,"do":%q}`, which, deed))
+	for _, action := range []string{"hide", "dissolve", "dismiss"} {
+		p.request("/admin/reports/decide", fmt.Sprintf(`{%s,"do":%q}`, which, action))
 	}
 	p.await("/admin/reports", `"items":[]`)
 	if _, err := s.Call("bob", "Tribes.Get", fmt.Sprintf(`{"conversation_id":%s}`, tribe.ID)); err == nil {

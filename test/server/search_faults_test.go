@@ -47,10 +47,10 @@ func TestSearch_ReportsIncompleteResultsOnCorruption(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	id, words := s.OpenDirect(t), []string{}
-	for letter := 'a'; letter <= 'z'; letter++ { // Each has a row of its own, which fills a block.
+	for initial := 'a'; initial <= 'z'; initial++ { // Each has a row of its own, which fills a block.
 		var text []string
 		for range 150 {
-			text = append(text, fmt.Sprintf("%c%x", letter, randomBytes(9)[1:]))
+			text = append(text, fmt.Sprintf("%c%x", initial, randomBytes(9)[1:]))
 		}
 		words = append(words, text[0])
 		s.SendText(t, "ann", id, strings.Join(text, " "))

@@ -16,13 +16,13 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// A socket is one connection of a device, and how it ended.
+// deviceSocket is a device's connection, which records its close code.
 type deviceSocket struct {
 	*client.Client
 	closed chan uint32 // the code
 }
 
-// socketURLs are the addresses of all doors for them.
+// socketURLs returns the WebSocket and raw TCP addresses.
 func (s *testServer) socketURLs() []string {
 	return []string{"ws://" + s.WebSocketAddr() + wire.SocketPath, "tcp://" + s.Socket.Addr(socket.Stream).String()}
 }
@@ -57,7 +57,7 @@ func wantSignedOut(t *testing.T, err error) {
 	}
 }
 
-// A laptop is stolen. It has connections at every door, and the server remembers its token.
+// A laptop is stolen. It has connections on every transport, and the server remembers its token.
 func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
@@ -106,7 +106,7 @@ func TestSignOut_AppliesToEveryTransport(t *testing.T) {
 	must(t, s.callWithToken(t, phone, "Devices.List", "{}"))
 	newer := s.DeviceToken(t, "ann", "laptop", -time.Second) // Whoever finds it signs in.
 	must(t, s.callWithToken(t, newer, "Devices.List", "{}"))
-	wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}")) // Not by the same door in its wake.
+	wantSignedOut(t, s.callWithToken(t, laptop, "Devices.List", "{}")) // The new token does not revive the old one.
 	c, err := dialAs(t, s.socketURLs()[0], newer)
 	must(t, err)
 	c.Close()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// forward has bob forward a message to another conversation, which becomes that of the bureau. It returns the seq of the copy.
+// forward has bob forward a message to another conversation, which becomes the fixture's group. It returns the seq of the copy.
 func (b *translationFixture) forward(seq, to string) string {
 	from := b.group
 	b.group = to

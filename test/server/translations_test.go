@@ -24,7 +24,7 @@ import (
 type translationFixture struct {
 	*testServer
 	provider      *fake.Server
-	script        atomic.Pointer[http.HandlerFunc] // answers instead of the stand-in
+	script        atomic.Pointer[http.HandlerFunc] // answers instead of the fake
 	group         string
 	ann, bob, cat httpClient
 }
@@ -74,7 +74,8 @@ func (b *translationFixture) transcribe(p httpClient, seq string) servertest.Res
 	return p.request("POST", "/v1/Translations.Transcribe", fmt.Appendf(nil, `{"conversation_id":%s,"seq":%s}`, b.group, seq), "Content-Type", "application/json")
 }
 
-// wantRequests returns what has left the server, which must be n requests that say nothing about who or where.
+// wantRequests checks that the provider has received n requests, none of which identifies a user or
+// a conversation. It returns their text.
 func (b *translationFixture) wantRequests(t *testing.T, n int) (all string) {
 	t.Helper()
 	requests := b.provider.Requests()

@@ -11,7 +11,7 @@ import (
 	"kith/internal/config"
 )
 
-// startWithDefaults runs a node with every door open.
+// startWithDefaults starts a server with all listeners and the default limits.
 func startWithDefaults(t *testing.T) *testServer {
 	t.Helper()
 	c, err := config.Load(config.Flags{
@@ -24,10 +24,10 @@ func startWithDefaults(t *testing.T) *testServer {
 	return s
 }
 
-// A transportCall runs a method in JSON, at one door.
+// transportCall calls a method with JSON over one transport.
 type transportCall func(method, request string) (string, error)
 
-// callsByTransport are the same person on the same device at each door.
+// callsByTransport connects one device of a user over each transport.
 func callsByTransport(t *testing.T, n *testServer, user string) map[string]transportCall {
 	t.Helper()
 	token := n.DeviceToken(t, user, "phone", 0)
@@ -37,14 +37,14 @@ func callsByTransport(t *testing.T, n *testServer, user string) map[string]trans
 		reply, err := client.Post(ctx, n.HTTPURL(), token, method, []byte(request))
 		return string(reply), err
 	}}
-	for door, url := range map[string]string{
+	for transport, url := range map[string]string{
 		"WebSocket": n.WebSocketURL(),
 		"raw TCP":   "tcp://" + n.Socket.Addr(socket.Stream).String(),
 	} {
 		c, err := client.Dial(ctx, client.Config{URL: url, Token: token})
 		must(t, err)
 		t.Cleanup(c.Close)
-		all[door] = func(method, request string) (string, error) {
+		all[transport] = func(method, request string) (string, error) {
 			reply, err := c.CallJSON(ctx, method, []byte(request))
 			return string(reply), err
 		}
@@ -61,7 +61,7 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 		method, request string
 		refused         uint32 // the code; 0: it is not
 	}{
-		{who: ann, method: "Groups.Create", request: `{"request_id":"g","name":"Three doors"}`},
+		{who: ann, method: "Groups.Create", request: `{"request_id":"g","name":"Three transports"}`},
 		{who: ann, method: "Directs.Open", request: `{"user_id":"bob","request_id":"d"}`},
 		{who: ann, method: "Devices.List", request: `{}`},
 		{who: ann, method: "Groups.Create", request: `{"request_id":"g","name":"Another"}`, refused: 409},
@@ -71,10 +71,10 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 		{who: bob, method: "Messages.Send", request: `{"conversation_id":1,"colour":"red"}`, refused: 107},
 	} {
 		want, wantErr := call.who["HTTP"](call.method, call.request)
-		for door, run := range call.who {
+		for transport, run := range call.who {
 			got, err := run(call.method, call.request)
 			if got != want {
-				t.Errorf("%s %s over %s gives %s, over HTTP %s", call.method, call.request, door, got, want)
+				t.Errorf("%s %s over %s gives %s, over HTTP %s", call.method, call.request, transport, got, want)
 			}
 			var refusal, wantRefusal *client.Error
 			switch {
@@ -82,7 +82,7 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 				must(t, err)
 				must(t, wantErr)
 			case !errors.As(err, &refusal) || !errors.As(wantErr, &wantRefusal) || *refusal != *wantRefusal || refusal.Code != call.refused:
-				t.Errorf("%s %s over %s is refused with %+v, over HTTP with %+v, want code %d", call.method, call.request, door, err, wantErr, call.refused)
+				t.Errorf("%s %s over %s is refused with %+v, over HTTP with %+v, want code %d", call.method, call.request, transport, err, wantErr, call.refused)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"kith/internal/server/servertest"
 )
 
-// A webhookEndpoint is the endpoint of a webhook.
+// webhookEndpoint is a tenant's server that records webhook requests.
 type webhookEndpoint struct {
 	bodies   chan string // the bodies that it has accepted
 	down     atomic.Bool
