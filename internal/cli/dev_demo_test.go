@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,6 +28,9 @@ func (s *testServer) dial(t *testing.T, ctx context.Context, user string, event 
 }
 
 func TestDemo_IsPopulatedOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ctx, cancel := context.WithTimeout(context.Background(), 4*servertest.Timeout) // It waits for a whole town, twice.
@@ -116,11 +120,6 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 	c.Script = script
 	lively, err := demo.Open(ctx, c)
 	must(t, err)
-	live, stop := context.WithCancel(ctx)
-	var over sync.WaitGroup
-	over.Go(func() { lively.Run(live) })
-	defer over.Wait()
-	defer stop()
 
 	said := make(chan string, 100)
 	ann := s.dial(t, ctx, "ann", func(_ string, e *pb.Event) {
@@ -129,6 +128,26 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 			said <- body.Content.GetText().GetText()
 		}
 	})
+	// At this pace the town goes to sleep, and drops pending replies, if it sees no visitor for 180 ms.
+	var list struct {
+		Dialogs []struct {
+			ID json.Number `json:"conversation_id"`
+		}
+	}
+	servertest.Eventually(t, "lev sees that ann is online", func() bool {
+		if s.MustCall(t, "lev", "Dialogs.List", "{}", &list); len(list.Dialogs) == 0 {
+			return false
+		}
+		people, err := s.Call("lev", "People.Get", fmt.Sprintf(`{"user_ids":["ann"],"conversation_id":%s}`, list.Dialogs[0].ID))
+		must(t, err)
+		return strings.Contains(people, `"online":true`)
+	})
+	live, stop := context.WithCancel(ctx)
+	var over sync.WaitGroup
+	over.Go(func() { lively.Run(live) })
+	defer over.Wait()
+	defer stop()
+
 	direct := &pb.OpenDirectResponse{} // The town does not know of it before.
 	must(t, ann.Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: "lev"}, direct))
 	text := func(text string) *pb.Content { return pb.TextContent(text) }

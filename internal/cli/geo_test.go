@@ -49,6 +49,9 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 // The census counts on a grid of 1 km, which is turned as those of real projections are. Where in a square its people
 // live, only the test knows.
 func TestGeoAreas_GridMapKeepsMinimumPopulation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	at := func(x, y float64) geo.Point {
 		sin, cos := math.Sincos(.3)

@@ -24,6 +24,9 @@ func (s *testServer) loadTarget(t *testing.T) *loadtest.Server {
 }
 
 func TestLoadFiles_MeasuresDocumentsAndImages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for _, images := range []bool{false, true} {
 		s := startServer(t, t.TempDir())

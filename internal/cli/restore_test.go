@@ -50,6 +50,9 @@ func TestSalvage_FailsIfNothingIsSaved(t *testing.T) {
 
 // The latest table has rows of everybody, so without it nothing is certain.
 func TestSalvage_CanUseOlderRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for name, spoil := range map[string]func(table string) error{
 		"is missing": os.Remove,

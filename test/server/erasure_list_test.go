@@ -199,6 +199,9 @@ func TestErasureList_RestoreSendsNoErasedDataToWebhook(t *testing.T) {
 
 // All people are in one shard, so that no rows of the server itself are between theirs.
 func TestErasureList_CorruptBlockAllowsStart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	var list []byte

@@ -250,6 +250,9 @@ func TestUploads_CountProblemsOnEveryTransport(t *testing.T) {
 }
 
 func TestUploads_AreLimitedPerUser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")

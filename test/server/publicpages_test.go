@@ -243,6 +243,9 @@ func TestPublicPages_OmitCommentImages(t *testing.T) {
 }
 
 func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	pixels, file := image.NewNRGBA(image.Rect(0, 0, 1400, 1400)), &bytes.Buffer{}

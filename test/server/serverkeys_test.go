@@ -58,6 +58,9 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 
 // Each method is called with an empty request, which must not break it either.
 func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.OpenDirect(t)

@@ -63,6 +63,9 @@ func (s *testServer) corruptBlock(t *testing.T) {
 // One bad block: who reads it gets an error, everybody else goes on, the operator
 // hears of it at every place, and the rest can be saved.
 func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	dir, bad, good := corruptDataDir(t)
 	s := startServer(t, dir)

@@ -242,6 +242,9 @@ func TestTranslations_RecheckConsentAfterQueueing(t *testing.T) {
 }
 
 func TestTranslations_HideProviderErrors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	endless := func(kind, piece string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
