@@ -310,7 +310,7 @@ test('the types can be installed from the server, and find a mistake', async (re
   await reader.runs(`tsc --strict --noEmit --module nodenext --lib es2020 ${typed.name}`);
 });
 
-test('curl sends a picture, and tus-js-client a film over a network that keeps breaking', async (reader) => {
+test('curl sends an image, and tus-js-client a video over a network that keeps breaking', async (reader) => {
   const token = shared.server.token('filmer', 'camera');
   const { conversation_id } = await shared.server.call(token, 'Groups.Create', { request_id: '1', name: 'Films' });
   const network = await reader.link(shared.server.port);
@@ -324,7 +324,7 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
     await readFile(resolvePath('../../internal/media/testdata/video.webm')),
     randomBytes(24 << 20),
   ]);
-  await Promise.all([reader.hasPackages(), reader.adds('film.webm', video), reader.adds('tus.mjs', code['tus.mjs'])]);
+  await Promise.all([reader.hasPackages(), reader.adds('video.webm', video), reader.adds('tus.mjs', code['tus.mjs'])]);
   let [cuts, sent] = [0, 0];
   network.server.on('connection', (socket) => {
     let here = 0;
@@ -335,5 +335,5 @@ test('curl sends a picture, and tus-js-client a film over a network that keeps b
   });
   const ref = (await reader.runs('node tus.mjs')).trim();
   assert.ok(cuts >= 3 && sent < 2 * video.length, `${cuts} cuts, ${sent} bytes`);
-  await reader.runs(`curl -sf "$KITH/v1/files/${ref}" -H "Authorization: Bearer $TOKEN" | cmp - film.webm`);
+  await reader.runs(`curl -sf "$KITH/v1/files/${ref}" -H "Authorization: Bearer $TOKEN" | cmp - video.webm`);
 });

@@ -440,7 +440,7 @@ browserTest(
     await ann.page.evaluate(() => {
       location.hash = '#/settings/profile';
     });
-    await button(ann.page, /picture/).click();
+    await button(ann.page, 'Change picture').click();
     await chooses(ann, await sampleImage('dawn'), () => button(sheet(ann), 'Upload a photo').click());
     await sheet(ann).getByRole('slider').fill('2');
     await hasNoBarrier(ann);

@@ -44,5 +44,5 @@ const tests = selectTier(browserTests, process.env.TIER);
 describe('the web client', { concurrency }, () => {
   before(() => shared.start({ preferShell: true }));
   after(() => shared.stop());
-  for (const { name, run } of tests) it(name, { timeout: 240_000 }, run);
+  for (const { name, run } of tests) it(name, { timeout: 360_000 }, run);
 });

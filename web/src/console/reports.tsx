@@ -9,6 +9,8 @@ import { formatDateTime } from './metrics.ts';
 import { Card, confirmation, PropertyList, Page, Table, showToast, usePages, UserLink } from './components.tsx';
 import { AuditNotice } from './users.tsx';
 
+const viewOnceNote = 'A picture that opens once. There is no copy of it.';
+
 interface ConversationInfo {
   id: number;
   type: string;
@@ -135,7 +137,7 @@ export function Report({ id }: { id: string }) {
               <Card title="What was reported">
                 <div class="evidence">
                   {!content && <p class="soft">It was forwarded, so there is no copy, and it has been deleted.</p>}
-                  {content?.image?.once && <p class="soft">A picture that opens once. There is no copy of it.</p>}
+                  {content?.image?.once && <p class="soft">{viewOnceNote}</p>}
                   {shared && (
                     <p class="soft">
                       A link to post {shared.seq} of conversation {shared.conversation_id}.
