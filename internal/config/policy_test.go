@@ -56,7 +56,7 @@ func TestPolicy_DocumentedKeysMatchDeclarations(t *testing.T) {
 		return
 	}
 	if got, err := os.ReadFile(file); err != nil || string(got) != want {
-		t.Error("docs/policy.md is not what features declare: go test ./internal/config -run TestTheTableOfKeys -rewrite")
+		t.Error("docs/policy.md is not what features declare: go test ./internal/config -run TestPolicy -rewrite")
 	}
 }
 

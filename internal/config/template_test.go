@@ -152,7 +152,7 @@ func TestTemplate_MatchesCode(t *testing.T) {
 		return
 	}
 	if configInit != want {
-		t.Error("template.toml is not what the comments and defaults of the code say: go test ./internal/config -run TestTheFileToBeginWith -rewrite")
+		t.Error("template.toml is not what the comments and defaults of the code say: go test ./internal/config -run TestTemplate -rewrite")
 	}
 }
 
