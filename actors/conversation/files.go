@@ -15,7 +15,7 @@ import (
 // FileTTL is counted from the beginning of the upload.
 var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About:    "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
+	About:    "is how long a file is kept at most, although messages carry it. Avatars and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
 const (
 	// FilePrefix begins the refs of files that were uploaded to this server.

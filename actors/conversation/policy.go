@@ -19,7 +19,7 @@ var (
 	maxCaptionUTF16 = policy.NewInt("max_caption_utf16", 1024, policy.Setting[int]{Unit: "UTF-16 units", Min: 0, Max: 16 << 10,
 		About: "bounds the caption of an image, a video or a file. 1,024: as in Telegram."})
 	maxPostUTF16 = policy.NewInt("max_post_utf16", 5000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 8000,
-		About: "bounds the text of a post. 5,000: in any script it fits into max_content_bytes, with nine pictures."})
+		About: "bounds the text of a post. 5,000: in any script it fits into max_content_bytes, with nine images."})
 	maxEntities = policy.NewInt("max_entities", 100, policy.Setting[int]{Unit: "entities", Min: 0, Max: 1000,
 		About: "bounds the entities of a text, such as links and bold parts. 100: as in Telegram."})
 	maxMentions = policy.NewInt("max_mentions", 50, policy.Setting[int]{Unit: "entities", Min: 0, Max: 1000,

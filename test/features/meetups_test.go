@@ -15,7 +15,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// An meetupFixture is a tribe with a meetup on 10 January 2026, which the first person organises. Steps have the smallest limits.
+// A meetupFixture is a tribe with a meetup on 10 January 2026, which the first person organises. Steps have the smallest limits.
 type meetupFixture struct {
 	*tribeFixture
 	seq uint64

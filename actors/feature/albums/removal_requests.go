@@ -16,7 +16,7 @@ import (
 // of them: the others wait for a person to decide.
 
 var removalRequestTimeout = policy.NewDuration("removal_request_timeout", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
-	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
+	About: "is how long somebody who wants an image of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (
 	// maxHiddenPerRequester bounds the items of an album that the removal requests of one person hide, apart from those that somebody has then removed.

@@ -86,7 +86,7 @@ var (
 		About:    "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
 	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
 		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
-		About:    "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
+		About:    "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of video."})
 	tenantBytes = policy.NewInt("tenant_file_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
 		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
 	maxUploads = policy.NewInt("max_uploads", 50, policy.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
@@ -94,7 +94,7 @@ var (
 	uploadTTL = policy.NewDuration("upload_ttl", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
 	viewOnceTTL = policy.NewDuration("view_once_ttl", 14*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
+		About: "is how long an image that opens once waits for its recipients. 14 d, as in WhatsApp."})
 
 	// Scanned holds each file back until the tenant's scanner has accepted it.
 	Scanned = policy.NewBool("scanned", false, policy.Setting[bool]{ServerSet: true,

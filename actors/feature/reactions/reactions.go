@@ -125,7 +125,7 @@ func validate(p *policy.Policy, emoji []string) error {
 
 var anyText = policy.NewBool("reactions_of_any_text", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true, "dev": true, "bench": true},
-	About:    "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
+	About:    "lets reactions have letters and digits, for apps that name images of their own. false: subscribers cannot write under a post in this way."})
 
 // containsText reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
 func containsText(s string) bool {
