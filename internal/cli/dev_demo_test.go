@@ -118,6 +118,7 @@ func TestDemo_UsersAnswerVisitors(t *testing.T) {
 	must(t, err)
 	c := townOf(s.Node, 1000)
 	c.Script = script
+	c.OnError = func(err error) { t.Log(err) }
 	lively, err := demo.Open(ctx, c)
 	must(t, err)
 

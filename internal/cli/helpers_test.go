@@ -4,17 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"runtime/debug"
 	"testing"
 
 	"kith/internal/server/servertest"
 	"kith/internal/service/files"
 )
-
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // Each server allocates about 10 MB at its start.
-	m.Run()
-}
 
 // testServer adds this package's helpers to a server.
 type testServer struct{ *servertest.Server }

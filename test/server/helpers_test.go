@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -26,11 +25,6 @@ import (
 	"kith/internal/config"
 	"kith/internal/server/servertest"
 )
-
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // Each server allocates about 10 MB at its start.
-	m.Run()
-}
 
 // testServer adds this package's helpers to a server.
 type testServer struct{ *servertest.Server }
