@@ -24,6 +24,9 @@ func runAssistantLoad(t *testing.T, model *fake.Server) (*loadtest.Report, error
 }
 
 func TestLoadAssistant_MeasuresStreams(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	report, err := runAssistantLoad(t, fake.New())
 	must(t, err)

@@ -12,6 +12,9 @@ import (
 
 // The load checks by itself that each receiver gets one push for each message.
 func TestLoadPush_MeasuresDirectsAndGroups(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for _, members := range []int{0, 2} {
 		server := startServer(t, t.TempDir(), "tenants.demo.push.insecure_endpoints=true", "tenants.demo.push.wait=1ms").loadTarget(t)

@@ -27,6 +27,9 @@ func runLoadCommand(t *testing.T, format string, args ...any) exit.Code {
 }
 
 func TestLoadResults_SaveShowAndDiff(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s, a := startServer(t, t.TempDir()), filepath.Join(t.TempDir(), "a")
 	lacking := strings.Fields("rate p99 server_cores memory heap gc_rate gc_pause fsync_rate fsync_time calls_waiting tells_waiting connections")

@@ -144,6 +144,9 @@ func TestAssistants_OmitForbiddenNames(t *testing.T) {
 }
 
 func TestAssistants_ForgetAnswerAfterQuotedUserOptsOut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for method, request := range map[string]string{"Accounts.Delete": `{"user_id":"bob"}`, "Privacy.Set": `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`} {
 		for _, forwarded := range []bool{false, true} {
@@ -188,6 +191,9 @@ func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 }
 
 func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for _, c := range []struct{ create, open, end, how string }{
 		{"Groups.Create", `"join_rule":"OPEN"`, "Modes.SetProtected", `,"on":true`},

@@ -219,6 +219,9 @@ func TestAssistants_StopOrWithdrawalEndsAnswer(t *testing.T) {
 }
 
 func TestAssistants_TruncateEndlessAnswer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	a := newAssistantFixture(t, fake.New())
 	answer, whole := a.ask(t, "never stop"), ""

@@ -90,6 +90,9 @@ func TestErasureList_FailedRestoreLeavesNoStore(t *testing.T) {
 }
 
 func TestErasureList_DetectsAnyCorruption(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	p := eraseAfterBackup(t)
 	whole := servertest.ReadFile(t, p.list)

@@ -96,6 +96,9 @@ func (s *testServer) purgeAndClose(t *testing.T, passed time.Duration) {
 }
 
 func TestErasure_LeavesNoResidue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
@@ -127,6 +130,9 @@ func TestErasure_LeavesNoResidue(t *testing.T) {
 }
 
 func TestErasure_PurgesRevokedMessageAfterOneDay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	id := s.OpenDirect(t)

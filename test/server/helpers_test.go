@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,12 @@ import (
 	"kith/internal/config"
 	"kith/internal/server/servertest"
 )
+
+func TestMain(m *testing.M) {
+	// A higher target lets the heap grow to gigabytes, because a stopped server outlives one collection.
+	debug.SetGCPercent(150)
+	m.Run()
+}
 
 // testServer adds this package's helpers to a server.
 type testServer struct{ *servertest.Server }

@@ -21,6 +21,9 @@ func areaEncodings(a geo.Area) []string {
 
 // She is shown in one city, then in another, and a move to a third waits. Bob stays, so the search must find him.
 func TestNearby_HidingLeavesNoResidue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	at := func(lat, lng float64) geo.Area { return geo.At(geo.Point{Lat: lat, Lng: lng}, geo.Finest) }
 	first, second, third, bobs := at(48.861, 2.336), at(41.39, 2.17), at(52.52, 13.4), at(51.51, -0.12)

@@ -44,6 +44,9 @@ func (s *testServer) wantFound(t *testing.T, word string) {
 }
 
 func TestSearch_PurgesDeletedWords(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for _, erased := range []bool{false, true} {
 		s := startServer(t, t.TempDir())
@@ -77,6 +80,9 @@ func TestSearch_RebuildsOnRequest(t *testing.T) {
 }
 
 func TestSearch_RebuildsCorruptIndex(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for name, spoil := range map[string]func(file string, content []byte) []byte{
 		"cut off in a write": func(file string, b []byte) []byte {

@@ -16,8 +16,9 @@ const PollInterval = 10 * time.Millisecond
 // Eventually waits until a condition holds, and fails the test after Timeout.
 func Eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for end := time.Now().Add(Timeout); !is(); time.Sleep(PollInterval) {
-		if time.Now().After(end) {
+	// Checks become rarer as the wait grows, because some of them are expensive.
+	for start := time.Now(); !is(); time.Sleep(min(PollInterval+time.Since(start)/8, 10*PollInterval)) {
+		if time.Since(start) > Timeout {
 			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
