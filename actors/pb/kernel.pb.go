@@ -239,7 +239,7 @@ func (*Stub) Descriptor() ([]byte, []int) {
 }
 
 // Log declares the table of events. Its rows have their own format: see
-// actors/entity/event.go.
+// actors/entity/log_event.go.
 type Log struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -280,7 +280,7 @@ func (*Log) Descriptor() ([]byte, []int) {
 // contains that reply. `request` in the key is a hash of the device and the request id.
 //
 // The rows of user 0 list the requests whose replies are in the log. The last part of their
-// key is a section of the log: see actors/entity/replies.go.
+// key is a section of the log: see actors/entity/dedup_inline.go.
 type StoredReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Request       uint32                 `protobuf:"fixed32,1,opt,name=request,proto3" json:"request,omitempty"` // Hash of the canonical request.

@@ -910,7 +910,7 @@ func (x *RoomPeopleRequest) GetLimit() uint32 {
 
 type RoomPeopleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other statuss than ADMIN and OWNER.
+	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other statuses than ADMIN and OWNER.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`  // Of all who are there.
 	unknownFields protoimpl.UnknownFields

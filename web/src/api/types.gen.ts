@@ -7164,7 +7164,7 @@ export interface RoomPeopleRequest {
 }
 
 export interface RoomPeopleResponse {
-  /** Only admins see other statuss than ADMIN and OWNER. */
+  /** Only admins see other statuses than ADMIN and OWNER. */
   people?: RoomStatus[];
   /** Empty: this is the last page. */
   cursor?: string;
