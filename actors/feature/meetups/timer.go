@@ -13,7 +13,7 @@ import (
 // A meetup has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
 var attendanceTTL = policy.NewDuration("attendance_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-	About: "is how long a tribe remembers who has answered for a meetup and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
+	About: "is how long a tribe remembers who has answered for a meetup and where exactly it was, after its end. 30 d: enough to share photos and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
 func stageTimes(d *pb.Meetup_Date, zone *time.Location) []time.Time {
