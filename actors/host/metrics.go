@@ -56,7 +56,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 		}))
 	}
 	for name := range r.Consumers {
-		gauge("kith_host_consumer_lag", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
+		gauge("kith_host_consumer_lag", "Commits by which a consumer is behind its latest event.", prometheus.Labels{"consumer": name},
 			func(c *Core) float64 { return c.consumers.byName[name].behind() })
 	}
 	if r.indexer != nil {
