@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A relationship is what one person begins with another. begin may be refused. It returns a function that
-// reports whether the tie stands.
+// relationship is a connection that one user starts with another, such as a chat or a friendship.
+// begin may be refused; the function that it returns reports whether the relationship exists.
 type relationship struct {
 	name  string
 	begin func(s *server, from, to entity.Caller) (stands func() bool)
@@ -101,7 +101,7 @@ func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() b
 	}
 }
 
-// A ageCorrection is one cell of the table. The subject has said one age and has another.
+// ageCorrection is a test case in which a user has declared one age and really has another.
 type ageCorrection struct {
 	said, is, other int
 	subjectBegins   bool

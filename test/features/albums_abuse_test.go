@@ -55,7 +55,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	ref := g.add(uploader, 2)
 	all := g.reportItem(reporter, 2)
 	if len(all) != 1 || all[0].About.Accused != uploader.User || all[0].Content.GetImage().GetCaption() != "canary" || !g.canFetchTribeFile(g.people[0], ref) {
-		t.Fatalf("the cases are %v, want one about the uploader, whose picture the moderator can fetch", all)
+		t.Fatalf("the cases are %v, want one about the uploader, whose image the moderator can fetch", all)
 	}
 	g.WaitAndSettle(time.Second)
 	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 2, Caption: "worse"})
@@ -69,7 +69,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	}
 	do[*pb.RemoveAlbumItemResponse](g.server, uploader, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 3})
 	if g.WaitAndSettle(time.Minute); !g.canFetchTribeFile(g.people[0], ref) {
-		t.Error("the uploader has taken the picture out of its case")
+		t.Error("the uploader has taken the image out of its case")
 	}
 	for _, c := range all[1:] { // Their items are gone.
 		do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: c.Id, Remove: true, Reason: "no"})
@@ -258,14 +258,14 @@ func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
 		}
 		g.WaitAndSettle(time.Second)
 	}
-	for i := 0; g.CountRows("RemovalRequest") < 300; i++ { // They cannot plead about what is hidden.
+	for i := 0; g.CountRows("RemovalRequest") < 300; i++ { // They cannot request the removal of hidden items.
 		troll := g.SignUp(fmt.Sprint("another", i))
 		for id := 31; id <= 60; id++ {
 			g.requestRemoval(troll, id)
 		}
 	}
 	if err := g.requestRemoval(g.people[3], 100); err != nil || g.CountRows("RemovalRequest") != 300 {
-		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalRequest"))
+		t.Errorf("a first removal request is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalRequest"))
 	}
 }
 
@@ -275,7 +275,7 @@ func TestAlbums_BlockedModeratorCannotAdd(t *testing.T) {
 	ref := g.add(g.people[0], 1)
 	g.Block(g.people[1], g.people[0])
 	if _, refused := g.Try(g.people[0], "Albums.Add", g.addRequest(ref, 1)); refused == nil {
-		t.Error("their pictures and captions reach the maker past the block")
+		t.Error("their images and captions reach the maker past the block")
 	}
 }
 
@@ -287,6 +287,6 @@ func TestAlbums_BlockedVisitorsRemovalRequestGivesNoNotice(t *testing.T) {
 	g.add(maker, 1)
 	g.Block(owner, ex)
 	if err := g.requestRemoval(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {
-		t.Errorf("%v, and the notices %v and %v; want one for whoever has added the picture", err, g.notices(owner), g.notices(maker))
+		t.Errorf("%v, and the notices %v and %v; want one for whoever has added the image", err, g.notices(owner), g.notices(maker))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A albumFixture is a public, shared album that the second person of a discussion has made.
+// albumFixture is a tribeFixture with a public, shared album, created by the second member.
 type albumFixture struct {
 	*tribeFixture
 	seq uint64
@@ -26,7 +26,7 @@ func newAlbumFixture(t *testing.T, members int) *albumFixture {
 	return g
 }
 
-// add uploads a picture, and adds it so many times.
+// add uploads an image, and adds it so many times.
 func (g *albumFixture) add(who entity.Caller, times int) (ref string) {
 	ref = do[*pb.BeginFileResponse](g.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
 	g.CallInternal(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})
@@ -94,7 +94,7 @@ func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
 	troll := g.SignUp("troll")
 	for id := 1; id <= 40; id++ {
 		if err := g.requestRemoval(troll, id); (err == nil) != (id <= 30) {
-			t.Fatalf("plea %d: %v; want 30 to be taken", id, err)
+			t.Fatalf("removal request %d: %v; want 30 to be taken", id, err)
 		}
 		if id%10 == 0 {
 			g.WaitAndSettle(8 * 24 * time.Hour) // Nobody answers.
@@ -103,7 +103,7 @@ func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
 	if n := g.countVisible(g.people[2]); n != 35 {
 		t.Errorf("one troll has left %d of 40 items, want 35", n)
 	}
-	for id := 6; id <= 40; id++ { // Each makes an account, pleads, and deletes it again.
+	for id := 6; id <= 40; id++ { // Each makes an account, requests a removal, and deletes it again.
 		troll = g.SignUp(fmt.Sprint("troll", id))
 		if err := g.requestRemoval(troll, id); err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestAlbums_UpheldRemovalRequestRestoresQuota(t *testing.T) {
 	g.add(g.people[1], 40)
 	for id := 1; id <= 10; id++ {
 		if err := g.requestRemoval(g.people[2], id); err != nil || g.countVisible(g.people[2]) != 40-id {
-			t.Fatalf("plea %d: %v, and %d items are shown", id, err, g.countVisible(g.people[2]))
+			t.Fatalf("removal request %d: %v, and %d items are shown", id, err, g.countVisible(g.people[2]))
 		}
 		do[*pb.RemoveAlbumItemResponse](g.server, g.people[0], "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
 	}
@@ -138,7 +138,7 @@ func TestAlbums_BlockHidesNoRemovalRequestFromModerator(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Notices.List", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_REMOVAL_REQUESTED {
-		t.Errorf("the moderator's notices are %v, want the plea", all)
+		t.Errorf("the moderator's notices are %v, want the removal request", all)
 	}
 }
 

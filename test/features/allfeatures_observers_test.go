@@ -172,7 +172,7 @@ func personalFields(m *entity.Method) (fields []string) {
 	return fields
 }
 
-// A observerFixture is a world in which ann lives among the onlookers.
+// observerFixture is a server with ann and one user for each kind of observer.
 type observerFixture struct {
 	*server
 	direct, blocked, team, page uint64 // the conversations of ann

@@ -47,7 +47,7 @@ var viewers = []string{"owner", "member", "left", "removed", "returned", "newcom
 // refusal means that the query is refused.
 const refusal = "-"
 
-// A seenLine is a line of such a file: its feature and its words.
+// seenLine is one line of a feature's .seen file, split into words.
 type seenLine struct {
 	feature string
 	words   []string
@@ -138,7 +138,7 @@ func hasEvents(d protoreflect.MessageDescriptor, within []protoreflect.FullName)
 	return false
 }
 
-// A visibilityFixture is a conversation that people have joined and left.
+// visibilityFixture is a conversation with one user for each kind of viewer.
 type visibilityFixture struct {
 	*server
 	id    uint64

@@ -25,7 +25,7 @@ type signOutFixture struct {
 	signOuts []signOut
 }
 
-// An signOut is one sign-out: of a device, or of all devices except one.
+// signOut records the sign-out of one device, or of all devices except one.
 type signOut struct {
 	at           int64
 	device, kept string

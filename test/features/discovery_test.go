@@ -325,7 +325,7 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 		return func(s *server, id uint64) {
 			ends(s, id)
 			if got := s.discover(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.CountRows("DirectoryEntry") != 1 {
-				s.T.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.CountRows("DirectoryEntry"))
+				s.T.Errorf("%v is found, and the directory has %d entries; want only the tribe", got, s.CountRows("DirectoryEntry"))
 			}
 			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
 		}
@@ -488,7 +488,7 @@ func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
 	for _, gone := range d.people[:2] {
 		d.DeleteAccount(gone)
 		if got := d.discover(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.CountRows("DirectoryEntry") != 1 {
-			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.CountRows("DirectoryEntry"))
+			t.Errorf("without %s, %v is found, and the directory has %d entries", gone.User, got, d.CountRows("DirectoryEntry"))
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"kith/actors/policy"
 )
 
-// fakeApprover answers all questions that go outside of the server.
+// fakeApprover approves every ask that goes to an external service.
 type fakeApprover struct{}
 
 func (fakeApprover) Answer(q *entity.PendingAsk, done func()) {

@@ -146,7 +146,7 @@ func (s *server) createChannel(c entity.Caller) uint64 {
 	return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 }
 
-// uploadImage uploads a picture.
+// uploadImage uploads an image.
 func (s *server) uploadImage(c entity.Caller) *pb.Content {
 	s.T.Helper()
 	ref := do[*pb.BeginFileResponse](s, c, "Files.Begin", &pb.BeginFileRequest{Bytes: 1000}).Ref

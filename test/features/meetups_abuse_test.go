@@ -207,7 +207,7 @@ func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
 		_, _ = o.Try(o.people[1], "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: o.seq})
 	}
 	if entered != 1 {
-		t.Errorf("one person with one seat has had %d codes that were new at the door", entered)
+		t.Errorf("one person with one seat has had %d codes that were new at check-in", entered)
 	}
 }
 

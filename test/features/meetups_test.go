@@ -15,7 +15,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// A meetupFixture is a tribe with a meetup on 10 January 2026, which the first person organises. Steps have the smallest limits.
+// meetupFixture is a tribeFixture with a meetup on 10 January 2026, organised by the first member.
+// Steps have the minimum limits.
 type meetupFixture struct {
 	*tribeFixture
 	seq uint64
@@ -262,7 +263,7 @@ func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 	for day, accepted := range map[int]bool{3: true, 10: false} {
 		req := &pb.ScheduleRequest{ConversationId: o.tribe, Content: o.uploadImage(ann), At: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC).UnixMilli()}
 		if _, refused := o.Try(ann, "Timers.Schedule", req); (refused == nil) != accepted {
-			t.Errorf("a picture for day %d: %v", day, refused)
+			t.Errorf("an image for day %d: %v", day, refused)
 		}
 	}
 }

@@ -132,7 +132,7 @@ func TestMessages_ForwardsHaveQuotaAndAreRevokedInBulk(t *testing.T) {
 	s.forwardTo(mal, group, own, slices.Repeat([]uint64{seq}, 100)...)
 	s.forwardTo(mal, group, own, slices.Repeat([]uint64{s.Send(mal, group, "his own")}, 100)...)
 	if s.canForward(mal, group, s.Send(ann, group, "one too many")) {
-		t.Error("he forwards more than his ration")
+		t.Error("he forwards more than his daily quota")
 	}
 	page, err := s.Call(&entity.Call{Method: s.Registry.ByName("Messages.RevokeCopiesPage"), To: entity.Conversation(ann.Tenant, group), Caller: ann,
 		Req: &pb.RevokeCopiesPageRequest{From: seq, Through: seq + 1}})

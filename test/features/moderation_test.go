@@ -82,7 +82,7 @@ func TestModeration_PageReportsGoToOperator(t *testing.T) {
 	}
 	all := g.cases(moderator, g.tribe)
 	if len(all) != 4 || !g.canFetchTribeFile(moderator, ref) {
-		t.Fatalf("the operator has %v, want four cases and the picture", all)
+		t.Fatalf("the operator has %v, want four cases and the image", all)
 	}
 	if _, err := g.Try(star, "Reports.List", &pb.ListReportsRequest{ConversationId: g.tribe}); err == nil || g.canFetchTribeFile(fan, ref) || g.canFetch(moderator, ref) {
 		t.Error("the owner of the page lists its cases, a follower fetches their file, or a key fetches that of a post")
@@ -174,12 +174,12 @@ func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
 	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, PlaceId: group, Seq: g.Send(spreader, group, "look") - 1})
 	ref := image.GetImage().Media.Ref
 	if c := g.cases(g.people[0], g.tribe)[0]; c.Content.GetImage() == nil || !g.canFetchTribeFile(g.people[0], ref) {
-		t.Errorf("the case is %v, want one with a picture that can be fetched", c)
+		t.Errorf("the case is %v, want one with an image that can be fetched", c)
 	}
 	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(author)
 	if g.WaitAndSettle(time.Minute); g.cases(g.people[0], g.tribe)[0].Content != nil || g.CountRowsWith(ref) > 0 {
-		t.Error("the picture has outlived the erasure of its author")
+		t.Error("the image has outlived the erasure of its author")
 	}
 }
 
@@ -342,7 +342,7 @@ func TestModeration_StrangerCannotWriteToMinorInReasons(t *testing.T) {
 	}
 }
 
-// Otherwise a block would be a test of who has reported or pleaded.
+// Otherwise a block would be a test of who has reported or requested a removal.
 func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)

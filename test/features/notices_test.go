@@ -35,7 +35,7 @@ func (p *pushFixture) createMutedMeetup() (tribe, seq uint64) {
 	return tribe, seq
 }
 
-// reschedule moves an outing to another day of its month.
+// reschedule moves a meetup to another day of its month.
 func (p *pushFixture) reschedule(tribe, seq uint64, day int) {
 	p.run("ann", "Meetups.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
 	p.WaitAndSettle(time.Second)

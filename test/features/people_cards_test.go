@@ -20,7 +20,7 @@ const (
 )
 
 // cardFields has every field of ann's card: its value, and who gets it while she has chosen no rules, as an
-// adult and as a minor. For all others it is empty. The onlookers are those of noticing_test.go.
+// adult and as a minor. For all others it is empty. The observers are those of allfeatures_observers_test.go.
 var cardFields = map[string]struct{ value, adult, minor string }{
 	"user_id":      {"ann", everybody, everybody},
 	"first_name":   {"Ann", everybody, everybody},

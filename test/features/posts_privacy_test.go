@@ -180,7 +180,7 @@ func TestPosts_RestrictedPostDoesNotReorderDialogs(t *testing.T) {
 	}
 }
 
-// Eve fills the lists with albums and pictures of a second account, which she may not read either.
+// Eve fills the lists with albums and images of a second account, which she may not read either.
 func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)

@@ -14,7 +14,7 @@ import (
 
 // dropOnRevokeFeature can delete messages anywhere in a log when a message is revoked. Timers do this only
 // where the retention time was changed.
-var dropOnRevokeFeature = entity.Feature{Name: "letting", Parts: []entity.Part{
+var dropOnRevokeFeature = entity.Feature{Name: "droponrevoke", Parts: []entity.Part{
 	entity.After(func(tx *entity.Tx, _ *pb.MessageRevoked) error {
 		if head := tx.Head().Seq; head%3 == 0 {
 			from := head / 3 * (head % 4)
@@ -28,8 +28,7 @@ func withDropOnRevoke() []entity.Feature {
 	return append(feature.All[:len(feature.All):len(feature.All)], dropOnRevokeFeature)
 }
 
-// A unreadFixture is a group with many messages. It counts unread messages by their definition: one by
-// one.
+// unreadFixture is a group with a reference model that counts unread messages one by one.
 type unreadFixture struct {
 	*server
 	team    uint64
@@ -75,7 +74,7 @@ func (c *unreadFixture) markRead(who int, seq uint64) {
 	c.read[who] = max(c.read[who], seq)
 }
 
-// revoke revokes a message as the owner. Messages that letting deletes with it are recorded,
+// revoke revokes a message as the owner. Messages that dropOnRevokeFeature deletes with it are recorded,
 // too.
 func (c *unreadFixture) revoke(seq uint64) {
 	c.T.Helper()
@@ -168,7 +167,7 @@ func TestReceipts_UnreadCountIsExact(t *testing.T) {
 
 // bulkFeature executes the announcement of a group: it sends many messages at once, or deletes
 // those in a range.
-var bulkFeature = entity.Feature{Name: "obeying", Parts: []entity.Part{
+var bulkFeature = entity.Feature{Name: "bulk", Parts: []entity.Part{
 	entity.After(func(tx *entity.Tx, changed *pb.GroupChanged) error {
 		var n, from, through uint64
 		if _, err := fmt.Sscanf(changed.Announcement, "send %d", &n); err == nil {

@@ -27,7 +27,7 @@ func newServerWithTerms(t *testing.T) *server {
 	pol.Terms = &policy.Terms{
 		{Number: 1, From: begin, Texts: in("Hello\n\nWe store names.\n\nBye", "Привет")},
 		{Number: 2, From: begin.Add(time.Hour), Texts: in("Hello!\n\nWe store names.\n\nBye")},
-		{Number: 3, From: begin.Add(2 * time.Hour), Material: true, Texts: in("Hello!\n\nWe store names.\n\nWe store pictures.")},
+		{Number: 3, From: begin.Add(2 * time.Hour), Material: true, Texts: in("Hello!\n\nWe store names.\n\nWe store images.")},
 	}
 	s.SetPolicy(pol)
 	return s
@@ -91,7 +91,7 @@ func TestTerms_ShowChanges(t *testing.T) {
 	}
 	do[*pb.AcceptTermsResponse](s, alice, "Terms.Accept", &pb.AcceptTermsRequest{Version: 1})
 	want := &pb.GetTermsResponse{Changes: []*pb.TermsChange{
-		{Before: "Hello", After: "Hello!"}, {Before: "Bye", After: "We store pictures."},
+		{Before: "Hello", After: "Hello!"}, {Before: "Bye", After: "We store images."},
 	}}
 	if got := get("en", 3); !proto.Equal(&pb.GetTermsResponse{Changes: got.Changes}, want) {
 		t.Errorf("changes = %v, want %v", got.Changes, want.Changes)

@@ -129,7 +129,7 @@ func TestTimers_PostponingSendsNoFileTells(t *testing.T) {
 		before := s.countTells(group)
 		do[*pb.ChangeScheduledResponse](s, ann, "Timers.ChangeScheduled", &pb.ChangeScheduledRequest{ConversationId: group, Id: id, At: at + 1, Content: content})
 		if got := s.countTells(group) - before; (got >= 4) != (content != nil) {
-			t.Errorf("with another picture: %v; it takes %d tells", content != nil, got)
+			t.Errorf("with another image: %v; it takes %d tells", content != nil, got)
 		}
 	}
 }

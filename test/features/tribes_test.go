@@ -102,7 +102,7 @@ func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
 	synced := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{Token: token})
 	text, err := wire.AppendJSON(nil, synced)
 	if err != nil || strings.Contains(string(text), "canary") || strings.Count(string(text), "Stub") != 20*len(tribes) {
-		t.Errorf("the sync is %s (%v), want a veil for each post", text, err)
+		t.Errorf("the sync is %s (%v), want a stub for each post", text, err)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestTribes_BanReachesGroupsAfterLeaving(t *testing.T) {
 	}
 	d.ban(eve)
 	if d.CallInternal(eve, "Files.Locate", fetch).Err == nil {
-		t.Error("they still fetch the pictures of the tribe's group")
+		t.Error("they still fetch the images of the tribe's group")
 	}
 }
 
