@@ -232,6 +232,9 @@ func (c *checker) submit(call *entity.Call) {
 	c.w.core.Submit(call, func(res entity.Result) {
 		c.onReply(res)
 		if cl, ok := c.claims[call]; ok {
+			if cl.step > c.durableSteps[cl.ref] { // A crash would show this too, but rarely comes at this moment.
+				c.w.fail("%s on %s was answered before it was durable", cl.what, cl.ref)
+			}
 			c.released = append(c.released, cl)
 		} else { // The call was refused before it reached the entity.
 			c.sent[from] = slices.DeleteFunc(c.sent[from], func(other *entity.Call) bool { return other == call })
