@@ -66,7 +66,7 @@ func TestMutants(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	mutanttest.Require(t)
-	const maxSeeds = 200
+	const maxSeeds = 500 // The rarest mutants need about 20.
 	for _, id := range mutant.Server() {
 		t.Run(string(id), func(t *testing.T) {
 			t.Parallel()

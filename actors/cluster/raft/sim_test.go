@@ -250,7 +250,7 @@ func TestMutants(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	const maxSeeds = 250
+	const maxSeeds = 1000
 	detect := func(name string, o rafttest.Options) {
 		t.Run(name, func(t *testing.T) {
 			if o.Mutant != mutant.None {
