@@ -43,7 +43,8 @@ check-generated: ## fail if generated code is out of date
 	cd internal/tools && go run ./generate -root ../.. -check
 
 feature: generate ## test one feature: ONLY=polls
-	$(GO_TEST) ./test/features -run 'TestScripts|TestAllFeatures'
+	$(GO_TEST) ./test/features -run '(?i)^Test(Scripts|AllFeatures_|$(ONLY)_)' -feature '$(ONLY)'
+	$(GO_TEST) -short ./actors ./actors/pb ./docs ./internal/{config,export,legal}
 
 test: ## run the checks and the fast tests; do this before each commit
 	@$(SCRIPTS)/test fast

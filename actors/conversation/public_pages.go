@@ -10,7 +10,7 @@ import (
 
 var publicPages = policy.NewBool("public_pages", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
-	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
+	About: "gives each public tribe a page at /t/ID that anybody can read without an account, and search engines, too. It has only " +
 		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
 
 // PublicPagesEnabled reports whether the tenant gives its public tribes pages on the open web.

@@ -187,14 +187,14 @@ func (PushSettings_Preview) EnumDescriptor() ([]byte, []int) {
 // that are empty, 0 or false are left out.
 //
 //	{"type":"show","tag":"c:17","conversation_id":17,"seq":5,"title":"Ann","body":"Lunch?","badge":3}
-//	{"type":"reclaim","tag":"c:17","conversation_id":17,"seq":5,"body":"Message deleted","badge":2}
+//	{"type":"retract","tag":"c:17","conversation_id":17,"seq":5,"body":"Message deleted","badge":2}
 //
 // With Web Push it is the encrypted body; with FCM the text in `data.kith`; with APNs the object `kith` beside `aps`;
 // with a webhook `data.notification`. One may come twice.
 type PushNotification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "show": show it, in place of the notification with the same tag.
-	// "reclaim": remove the notification with this tag, unless its seq is higher than this one.
+	// "retract": remove the notification with this tag, unless its seq is higher than this one.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, "r:<conversation_id>:<seq>" for a reminder,
 	// and "i" for all invitations, without a conversation_id.
@@ -204,7 +204,7 @@ type PushNotification struct {
 	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post of a notice; 0: it is about a message or, without a seq, about a tribe.
 	// The name of the sender as the person has given it, or of the group. Empty: use the name of the app.
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
-	// In the person's language. With reclaim: for platforms that can replace a notification but not
+	// In the person's language. With retract: for platforms that can replace a notification but not
 	// remove it; empty if the person has read the message.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
 	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // Unread messages in dialogs that are not muted, as in UnreadTotals.

@@ -193,7 +193,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		out.Title, out.Body, resp.Phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
 		resp.TtlSeconds = todo.show.TtlSeconds
 	default:
-		if out.Type = "reclaim"; n.Post == 0 {
+		if out.Type = "retract"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
 		}
 		resp.Phrase = todo.phrase

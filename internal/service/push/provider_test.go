@@ -137,7 +137,7 @@ func TestAPNs_RequestFormat(t *testing.T) {
 	back.wantHeader(t, "authorization", r.Header.Get("authorization"))
 	wantJSON(t, back.body, fmt.Sprintf(`{
 		"aps":{"alert":{"body":%[3]q},"badge":0,"thread-id":"c:%[1]d","content-available":1,"interruption-level":"passive"},
-		"kith":{"type":"reclaim","tag":"c:%[1]d","conversation_id":%[1]d,"seq":%[2]d,"body":%[3]q}}`, id, seq, "This message was deleted."))
+		"kith":{"type":"retract","tag":"c:%[1]d","conversation_id":%[1]d,"seq":%[2]d,"body":%[3]q}}`, id, seq, "This message was deleted."))
 	if fx.counted("apns", gone, 1); fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}

@@ -123,7 +123,7 @@ func TestWebPush_SendsAndRetracts(t *testing.T) {
 	fx.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "ru"}})
 	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
 	back := s.next().reply(http.StatusCreated, "")
-	wantJSON(t, back.decrypt(t), fmt.Sprintf(`{"type":"reclaim","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"body":"Это сообщение удалено."}`, id, seq))
+	wantJSON(t, back.decrypt(t), fmt.Sprintf(`{"type":"retract","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"body":"Это сообщение удалено."}`, id, seq))
 	back.wantHeader(t, "Topic", shown.Header.Get("Topic"))
 	fx.counted("web_push", accepted, 2)
 }

@@ -233,7 +233,7 @@ func TestWorker_RetractsMessageRevokedInFlight(t *testing.T) {
 	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
 	fx.until("bob has heard of it", func() bool { return fx.queue("bob").Turns > turn })
 	onItsWay.reply(http.StatusCreated, "")
-	s.next().want(t, "reclaim", "This message was deleted.").reply(http.StatusCreated, "")
+	s.next().want(t, "retract", "This message was deleted.").reply(http.StatusCreated, "")
 }
 
 func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {

@@ -1,6 +1,6 @@
 /** PushPayload is the server's PushNotification. No method returns it, so it is not among the generated types. */
 export interface PushPayload {
-  type: 'show' | 'reclaim';
+  type: 'show' | 'retract';
   tag: string;
   conversation_id: number;
   seq?: number;

@@ -1,1 +1,0 @@
-export{t as Gathering,n as NextGathering}from"./kZf1knE5.js";

@@ -1,1 +1,0 @@
-export{t as districtOf,n as districts,r as middleOf,i as outlines}from"./kC8hNtyC.js";

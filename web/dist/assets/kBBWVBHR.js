@@ -1,1 +1,0 @@
-export{t as askFor,n as commentMenu,r as copyLink,i as postMenu,a as quietly,o as report,s as sanctions,c as shareMenu}from"./kC3iBywN.js";

@@ -1,1 +1,0 @@
-export{a as renew,o as renews}from"./kBz0zork.js";

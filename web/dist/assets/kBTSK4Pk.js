@@ -1,1 +1,0 @@
-export{t as Person}from"./kDl8VXto.js";

@@ -1,1 +1,0 @@
-export{t as DueStrip,n as Reminders}from"./kDBfbBXP.js";

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCc7xpni.js";import{Ci as n}from"./first-DWw9aTbI.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kBUHAqZ2.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kBCgWWpU.js`),[]),"./text/zh.ts":()=>n(()=>import(`./kCFQ9pJN.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCc7xpni.js";import{Ci as n}from"./first-DWw9aTbI.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./kDNMwXpl.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kCD-GkD6.js`),[]),"./text/zh.ts":()=>n(()=>import(`./kCmwIv0P.js`),[])}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as Accept,n as Terms}from"./kCrPsuuu.js";

@@ -1,1 +1,0 @@
-export{r as askedElsewhere,i as takenByOperator}from"./kDdOeZ6w.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kB4j9MyC.js";

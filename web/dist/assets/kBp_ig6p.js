@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k0TpHquF.js","assets/first-DWw9aTbI.js","assets/first-CHsVp35u.css","assets/kC45Mc-Q.js","assets/kDQp-5W5.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCc7xpni.js";import{Ci as n}from"./first-DWw9aTbI.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./k0TpHquF.js`),__vite__mapDeps([0,1,2])),"./text/ru.ts":()=>n(()=>import(`./kC45Mc-Q.js`),__vite__mapDeps([3,1,2])),"./text/zh.ts":()=>n(()=>import(`./kDQp-5W5.js`),__vite__mapDeps([4,1,2]))}),`./text/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as Generated,n as Open,r as Stop}from"./kDY9-HhU.js";

@@ -1,1 +1,0 @@
-export{t as after,n as askBan,r as askRestrict,i as askRoles,a as named,o as spans,s as summary}from"./kSztV5of.js";

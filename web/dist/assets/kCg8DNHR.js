@@ -1,1 +1,0 @@
-import{Ci as e}from"./first-DWw9aTbI.js";import{n as t,t as n}from"./kCc7xpni.js";var r=await n(n=>t(Object.assign({"./text/en.ts":()=>e(()=>import(`./k-e29gfQ.js`),[]),"./text/ru.ts":()=>e(()=>import(`./kDhGzihJ.js`),[]),"./text/zh.ts":()=>e(()=>import(`./kOdXcgSj.js`),[])}),`./text/${n}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kCS0rHT4.js";

@@ -1,1 +1,0 @@
-export{t as Ways,n as askBlock,r as askClear,i as unblock}from"./kBxI8Itq.js";

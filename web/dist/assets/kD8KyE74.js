@@ -1,1 +1,0 @@
-export{t as Alert,n as LiveStrip}from"./kBCburzV.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCUB5oEJ.js","assets/first-DWw9aTbI.js","assets/first-CHsVp35u.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCc7xpni.js";import{Ci as n}from"./first-DWw9aTbI.js";var r=await t(t=>e(Object.assign({"./text/en.ts":()=>n(()=>import(`./ksDkzviy.js`),[]),"./text/ru.ts":()=>n(()=>import(`./kCUB5oEJ.js`),__vite__mapDeps([0,1,2])),"./text/zh.ts":()=>n(()=>import(`./kCyuWfFr.js`),[])}),`./text/${t}.ts`,3));export{r as t};

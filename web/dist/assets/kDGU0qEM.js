@@ -1,1 +1,0 @@
-export{t as Crowd}from"./kGsTmoFK.js";

@@ -1,1 +1,0 @@
-export{r as offerMoments,i as showScheduled}from"./kLZvOlqi.js";

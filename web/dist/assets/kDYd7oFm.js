@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./k1geD_Do.js";

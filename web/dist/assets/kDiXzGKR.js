@@ -1,1 +1,0 @@
-export{o as position}from"./kD7z9v2q.js";

@@ -1,1 +1,0 @@
-export{t as inviteTo}from"./kWdxJocw.js";

@@ -1,1 +1,0 @@
-import{Er as e,yn as t,yr as n}from"./first-DWw9aTbI.js";import{t as r}from"./kCT85LCZ.js";var i=n=>t(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{e(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

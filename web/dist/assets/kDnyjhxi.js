@@ -1,1 +1,0 @@
-export{t as view,n as viewAmong,r as viewOnce}from"./kz5T3iAg.js";

@@ -1,1 +1,0 @@
-export{t as asDocuments,n as asItem,r as blobsOf,i as cancel,a as postWith,o as progress,s as report,c as sendFiles,l as sendVoice}from"./kUem1bDT.js";

@@ -1,1 +1,0 @@
-export{t as permission,n as permitted,r as purpose,i as push,a as register,o as renewed,s as set,c as supported,l as timeZone,u as unsubscribe}from"./kDVjg4z3.js";

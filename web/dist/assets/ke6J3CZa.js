@@ -1,1 +1,0 @@
-export{t as toMessage,n as touches,r as wordsOf,i as writerOf}from"./kBoX5cyd.js";

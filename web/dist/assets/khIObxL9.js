@@ -1,1 +1,0 @@
-export{t as Advise,n as Better,r as chosen}from"./kBSbVttE.js";

@@ -1,0 +1,1 @@
+export{t as centerOf,n as districtOf,r as districts,i as outlines}from"./kCmSyGxO.js";

@@ -1,1 +1,0 @@
-export{r as confirmed}from"./kBcjYCrM.js";

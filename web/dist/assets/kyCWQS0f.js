@@ -1,1 +1,0 @@
-export{t as Audience,n as changeReaders,r as complete,i as edit,a as write}from"./kC25EDsG.js";
