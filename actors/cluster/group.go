@@ -278,7 +278,7 @@ func (g *group) spawn(work func()) {
 
 // fail ends the node, once.
 func (g *group) fail(err error) {
-	if g.failed.Swap(true) {
+	if g.failed.Swap(true) || !g.enter() {
 		return
 	}
 	go func() { // Raft's lock may be held. It ends at once.
@@ -289,6 +289,7 @@ func (g *group) fail(err error) {
 		case errors.Is(err, raft.ErrRolledBack):
 			err = unusableFolder("this node has less than it has confirmed to the others: its folder is from an earlier time")
 		}
+		g.running.Done() // stop waits for the writes above, but not for Fail, which may block.
 		g.Fail(err)
 	}()
 }
