@@ -179,6 +179,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
 	g.machine.membership.Store(r)
 	g.peers.Store(&map[uint64]*peer{})
+	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.member, err = raft.Start(raft.Config{
 		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
 		Changed: func() {
@@ -191,7 +192,6 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	if errors.Is(err, ErrBehind) {
 		return errors.Join(err, g.noteBehind())
 	}
-	g.ctx, g.cancel = context.WithCancel(context.Background())
 	return err
 }
 

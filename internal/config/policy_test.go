@@ -40,7 +40,7 @@ below ` + "`[tenants.NAME.policy]`" + ` in the configuration. ` + "`kith config 
 		values := valueText(k.Name, k.In(""))
 		for _, profile := range policy.ProfileNames() {
 			if k.In(profile) != k.In("") {
-				values += "<br>" + profile + ": " + valueText(k.Name, k.In(profile))
+				values += "; " + profile + ": " + valueText(k.Name, k.In(profile))
 			}
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", k.Name, values, bounds, k.About)

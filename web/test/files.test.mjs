@@ -177,7 +177,7 @@ browserTest(
     const half = { ...whole, buffer: whole.buffer.subarray(0, whole.buffer.length / 2) }; // Browsers show what there is.
     await attaches(ann, half);
     await sends(ann);
-    await ann.log.getByText('this is not a whole image').waitFor();
+    await ann.log.getByText('this is not a whole picture').waitFor();
     await button(ann.log, 'Not sent. Try again').click();
     await ann.page.getByRole('menuitem', { name: 'Send as a document' }).click();
     await ann.page
