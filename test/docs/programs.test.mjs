@@ -88,7 +88,7 @@ test('every call to copy runs, and OpenAPI describes what it gets', async (reade
       .map((m) => m.operationId);
     // The others need something first, such as a poll or an invitation.
     assert.ok(done.length > methods.length / 3, `${language}: only ${done} succeed`);
-    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInWays'])
+    for (const id of ['callGroupsCreate', 'callMessagesSend', 'callMessagesHistory', 'callSignInMethods'])
       assert.ok(done.includes(id), `${language}: ${id}`);
   }
 });
