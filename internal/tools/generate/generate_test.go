@@ -163,7 +163,7 @@ func TestGenerate_RejectsBadSources(t *testing.T) {
 			[]string{"actors/feature/a/hello.proto", "actors/feature/b/hello.proto", "same name"}},
 		{"all errors are reported",
 			map[string]string{"actors/a.proto": strings.Replace(small, "string text = 1;", "Nothing a = 1; Nowhere b = 2;", 1)},
-			[]string{"actors/a.proto:8", "Nothing", "Nowhere"}},
+			[]string{"actors/a.proto:10", "Nothing", "Nowhere"}},
 		{"an unused import",
 			map[string]string{"actors/a.proto": small, "actors/b.proto": "syntax = \"proto3\";\npackage kith.v1;\n" +
 				"option go_package = \"kith/actors/pb\";\nimport \"actors/a.proto\";\n"},
