@@ -60,9 +60,13 @@ func TestWebhooks_ReportErasedAccounts(t *testing.T) {
 	s.Close(t)
 	h.down.Store(false)
 	s = startServer(t, s.Dir, h.settings...)
+	var body string
 	for _, user := range []string{"ann", "bob"} {
+		for previous := body; body == previous; { // Delivery is at least once, so a restart can repeat it.
+			body = h.await(t, `"account.erased"`)
+		}
 		want := `"data":{"tenant":"demo","user_id":"` + user + `","event":{"type":"AccountErased"`
-		if body := h.await(t, `"account.erased"`); !strings.Contains(body, want) {
+		if !strings.Contains(body, want) {
 			t.Errorf("the webhook got %s, want %s", body, want)
 		}
 		if user == "ann" {
