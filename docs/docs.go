@@ -82,7 +82,7 @@ func (s *site) chapters() []chapter {
 		{"Building an app", []page{
 			guide("guide", "From an empty folder to a chat on a phone."),
 			guide("community", "A tribe with posts, comments, likes and a meetup, in a small program."),
-			guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
+			guide("requests", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
 			guide("sync", "How a client misses nothing, however long it was away."),
 			guide("client", "What goes over the socket, for those without an SDK."),
 			guide("backend", "How your own server signs tokens, and calls methods with a server key."),

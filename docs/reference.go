@@ -92,8 +92,8 @@ func (s *site) methodPage(m *method) string {
 	} else if len(m.Events) == 0 {
 		b.line("None of its own.")
 	}
-	b.line("\n## Limits\n\n%s\nThe [size of a request](calls.md#message-size) and the [rate of requests](limits.md) are limited for all methods.", s.limitsTable(m.Limits))
-	b.line("\n## Refusals\n\nThe [common errors](calls.md#errors) apply to every method. " +
+	b.line("\n## Limits\n\n%s\nThe [size of a request](requests.md#message-size) and the [rate of requests](limits.md) are limited for all methods.", s.limitsTable(m.Limits))
+	b.line("\n## Refusals\n\nThe [common errors](requests.md#errors) apply to every method. " +
 		"Checks that many methods share, as of membership, rights and contents, can refuse with other sentences, so decide by the code.")
 	refusals := s.refusals(m)
 	for _, name := range names(refusals) {
@@ -222,7 +222,7 @@ func codes(names []string) string { return "`" + strings.Join(names, "`, `") + "
 
 func (s *site) typesPage() string {
 	var b markdown
-	b.line("# Types\n\nThe parts of requests, replies and events, as [JSON](calls.md#json). An enum that is left out has its first value.")
+	b.line("# Types\n\nThe parts of requests, replies and events, as [JSON](requests.md#json). An enum that is left out has its first value.")
 	for _, name := range names(s.types) {
 		b.line("\n## %s\n", name)
 		switch d := s.types[name].(type) {

@@ -10,7 +10,7 @@ export type Method = keyof Methods;
 export type Request<M extends Method> = Methods[M][0];
 export type Reply<M extends Method> = Methods[M][1];
 
-/** The server's codes (docs/calls.md), by their numbers on the socket. */
+/** The server's codes (docs/requests.md), by their numbers on the socket. */
 const codes: Record<number, string> = {
   100: 'internal',
   101: 'unauthorized',

@@ -1,5 +1,5 @@
 // Why the server has ended the connection for good, by its code: below 3000 are the SDK's own,
-// the others are listed in docs/calls.md and in gateway/session.
+// the others are listed in docs/requests.md and in gateway/session.
 
 import { codeExpired, codeSignedOut } from '../api/socket.ts';
 
