@@ -138,7 +138,7 @@ var stateless = []string{"actors/conversation", "actors/user", "actors/text", "a
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.
-var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "errors.New"}
+var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "entity.DefineError", "errors.New"}
 
 // source is one Go file by its path from the repository's root.
 type source struct {

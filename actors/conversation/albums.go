@@ -85,12 +85,7 @@ func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
 	if entry, ok := AlbumEntries.Get(v, key); ok && NewReader(v, v.Caller()).AlbumFilter(key.Seq).Sees(entry) {
 		return entry, nil
 	}
-	return nil, ErrAlbumItemNotFound()
-}
-
-// ErrAlbumItemNotFound is the error for an item that does not exist, or that the caller does not see.
-func ErrAlbumItemNotFound() error {
-	return entity.Errorf(entity.NotFound, "there is no such item in this album")
+	return nil, ErrAlbumItemNotFound
 }
 
 // ContentOf returns an image or a video as the content of a message.

@@ -45,8 +45,3 @@ func ParseCalendarPath(path string) (a CalendarAddress, ok bool) {
 	a = CalendarAddress{entity.Ref{Tenant: entity.Tenant(b.Tenant), Kind: pb.Kind_USER, ID: b.User}, b.Tribe, b.Secret}
 	return a, err == nil && a.Path() == path && b.User != 0 && b.User < 1<<entity.NumberBits
 }
-
-// ErrCalendarNotFound is the error for every address that leads to no calendar.
-func ErrCalendarNotFound() *entity.Error {
-	return entity.Errorf(entity.NotFound, "there is no such calendar; its address may have changed")
-}

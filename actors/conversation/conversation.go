@@ -30,12 +30,6 @@ var (
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )
 
-// ErrNotFound is the error for users who are not in a conversation. It is the same if the
-// conversation does not exist, so that nobody can find out which ones do.
-func ErrNotFound() error {
-	return entity.Errorf(entity.NotFound, "there is no such conversation, or you are not in it")
-}
-
 // Of returns the conversation's own row, or nil if it does not exist. The getters of nil
 // return zero values.
 func Of(v entity.Viewer) *pb.Conversation {
@@ -53,7 +47,7 @@ func RequireMember(v entity.Viewer) (*pb.Member, error) {
 	case len(m.GetReadable()) > 0 && Of(v).GetType() == pb.Conversation_DIRECT:
 		return nil, entity.Errorf(entity.Denied, "you have closed this conversation: unblock the other person, or open it again")
 	default:
-		return nil, ErrNotFound()
+		return nil, ErrNotFound
 	}
 }
 
@@ -62,7 +56,7 @@ func RequireMember(v entity.Viewer) (*pb.Member, error) {
 func RequireReader(v entity.Viewer) (*pb.Member, error) {
 	m := participant(v, v.Caller())
 	if len(m.GetReadable()) == 0 {
-		return nil, ErrNotFound()
+		return nil, ErrNotFound
 	}
 	return m, nil
 }

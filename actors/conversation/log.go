@@ -164,11 +164,6 @@ func MessageWithin(v entity.Viewer, seq uint64, scope entity.ReadScope) (*entity
 	return nil, nil, entity.Errorf(entity.NotFound, "there is no message %d", seq)
 }
 
-// ErrRevoked returns the error for a request about a message that was revoked.
-func ErrRevoked(seq uint64) error {
-	return entity.Errorf(entity.NotFound, "message %d was revoked", seq)
-}
-
 // ReplyTarget returns the message that a reply refers to, or an error if the caller cannot
 // reply to it.
 func ReplyTarget(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent, error) {
@@ -177,7 +172,7 @@ func ReplyTarget(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent,
 	case err != nil:
 		return nil, nil, err
 	case answered.Revoked:
-		return nil, nil, ErrRevoked(to.Seq)
+		return nil, nil, ErrRevoked.With(to.Seq)
 	case uint64(to.QuoteOffset)+uint64(to.QuoteLength) > uint64(UTF16Units(PlainText(answered.Content))):
 		return nil, nil, entity.Errorf(entity.Invalid, "the quote is not within the text of message %d", to.Seq)
 	}

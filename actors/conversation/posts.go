@@ -185,12 +185,7 @@ func Post(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
 	if e := v.Event(seq); e != nil && NewReader(v, v.Caller()).CanRead(e) {
 		return e, e.Body.(*pb.MessageSent), nil
 	}
-	return nil, nil, ErrPostNotFound()
-}
-
-// ErrPostNotFound is the error for a post that does not exist, or that the caller may not read.
-func ErrPostNotFound() error {
-	return entity.Errorf(entity.NotFound, "there is no such post, or it is not for you")
+	return nil, nil, ErrPostNotFound
 }
 
 // A Reader decides which posts of a conversation one person may read. It asks each author only once.

@@ -99,7 +99,7 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	}
 	switch info := Of(v); {
 	case IsThread(v) && right == pb.Right_SEND:
-		return cmp.Or(RequireCommenter(ParentPostAccess(v, m.UserId)), ErrPostNotFound())
+		return cmp.Or(RequireCommenter(ParentPostAccess(v, m.UserId)), ErrPostNotFound)
 	case IsThread(v):
 		return entity.Errorf(entity.Denied, "you cannot %s", describeRight(right))
 	case info.GetFrozen():

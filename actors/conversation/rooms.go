@@ -28,11 +28,6 @@ func RoomCapacity(v entity.Viewer, room *pb.Room) int {
 	return min(int(room.Seats), MaxRoomCapacity.Of(v))
 }
 
-// ErrRoomNotFound is the error for a room that does not exist.
-func ErrRoomNotFound() error {
-	return entity.Errorf(entity.NotFound, "there is no such room, or it was dissolved")
-}
-
 // RoomStatusOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
 func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	if s, ok := RoomStatuses.Get(v, pb.RoomStatusKey(memberKey(v, user))); ok && s.UserId == user {
@@ -45,7 +40,7 @@ func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStatus {
 func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomStatus, error) {
 	room, ok := Rooms.Get(v)
 	if !ok {
-		return nil, nil, ErrRoomNotFound()
+		return nil, nil, ErrRoomNotFound
 	}
 	standing := RoomStatusOf(v, user)
 	if standing.GetKind() == pb.RoomStatus_BANNED {

@@ -31,7 +31,7 @@ func ParentPostAccess(v entity.Viewer, userID string) *pb.PostAccessResponse {
 func RequireCommenter(above *pb.PostAccessResponse) error {
 	switch {
 	case !above.GetReads():
-		return ErrPostNotFound()
+		return ErrPostNotFound
 	case above.Closed:
 		return entity.Errorf(entity.Denied, "the comments on this post are closed")
 	case !above.Member && above.Page:
@@ -58,7 +58,7 @@ func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me := participant(v, v.Caller())
 	if !isCurrent(me) {
-		return nil, ErrPostNotFound()
+		return nil, ErrPostNotFound
 	}
 	if err := RequireRight(v, me, right); err != nil {
 		return nil, err

@@ -3,118 +3,114 @@ package entity
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
 )
 
-// A Code classifies an Error for programs. codeTable has its HTTP status and its number in
-// Centrifuge's protocol.
-type Code uint8
-
-// Only append: the numbers are in stored rows and in clients.
-const (
-	Internal     Code = iota // A bug, or the store has failed. Nothing was done. Details are only in the server's log.
-	Invalid                  // The request is malformed, or a field has an invalid value.
-	Unauthorized             // There is no valid token.
-	Denied                   // The caller has no permission.
-	NotFound                 // It does not exist, or the caller may not know that it does.
-	Conflict                 // It contradicts the current state, for instance another body for the same request id.
-	TooLarge                 // It exceeds a limit, which the message names.
-	Expired                  // It is too late for this.
-	Exhausted                // There were too many requests just now. Clients retry by themselves, so a quota is TooLarge.
-	Overloaded               // The server is overloaded and did nothing. Try again with the same request id.
-	Unsupported              // There is no such method or media type.
-	Damaged                  // The disk has damaged the stored data. Only a backup has it.
-	Unknown                  // The command may have been executed, but its result was lost or late. Try again with the same request id.
-	Restricted               // The user does not meet a requirement of the tenant yet: see Devices.Requirements.
-	codes
-)
-
-// codeTable has what clients see of each code. Wire codes below 400 are Centrifuge's; the
-// others are from its range for applications.
-var codeTable = [codes]struct {
-	name string
-	http int
-	wire uint32
-}{
-	Internal:     {"internal", 500, 100},
-	Invalid:      {"invalid", 400, 107},
-	Unauthorized: {"unauthorized", 401, 101},
-	Denied:       {"denied", 403, 103},
-	NotFound:     {"not_found", 404, 404},
-	Conflict:     {"conflict", 409, 409},
-	TooLarge:     {"too_large", 413, 413},
-	Expired:      {"expired", 410, 410},
-	Exhausted:    {"exhausted", 429, 111},
-	Overloaded:   {"overloaded", 503, 503},
-	Unsupported:  {"unsupported", 404, 104},
-	Damaged:      {"damaged", 500, 500},
-	Unknown:      {"unknown", 504, 504},
-	Restricted:   {"restricted", 403, 451},
-}
-
-func (c Code) String() string {
-	if c >= codes {
-		return fmt.Sprintf("code(%d)", uint8(c))
-	}
-	return codeTable[c].name
-}
-
-// HTTP returns the HTTP status of the code.
-func (c Code) HTTP() int { return codeTable[c].http }
-
-// Wire returns the code in a Centrifuge reply.
-func (c Code) Wire() uint32 { return codeTable[c].wire }
-
-// CodeOfWire returns the code with a number in Centrifuge's protocol, and whether there is
-// one.
-func CodeOfWire(n uint32) (Code, bool) {
-	return findCode(func(c Code) bool { return c.Wire() == n })
-}
-
-// CodeOfName returns the code with a name, and whether there is one.
-func CodeOfName(name string) (Code, bool) {
-	return findCode(func(c Code) bool { return c.String() == name })
-}
-
-func findCode(is func(Code) bool) (Code, bool) {
-	for c := range codes {
-		if is(c) {
-			return c, true
-		}
-	}
-	return Internal, false
-}
-
-// Temporary reports whether the same request may succeed later.
-func (c Code) Temporary() bool {
-	return c == Internal || c == Exhausted || c == Overloaded || c == Unknown
-}
-
-// An Error is an error that clients see.
+// An Error is an error that clients receive. Declare one with DefineError. Errors are immutable.
+//
+// Reason and Params follow Google's ErrorInfo (AIP-193): they are part of the API, while Msg may change.
 type Error struct {
-	Code Code
-	Msg  string // a sentence for users
+	Code   Code
+	Reason string            // identifies the error, such as "too_many_pins"
+	Params map[string]string // the values in Msg by name, such as {"limit": "100"}
+	Msg    string            // English text that says what is wrong and what to do
+}
+
+var (
+	definedErrors = map[string]*Error{} // by reason; written only during package initialization
+
+	reasonPattern = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
+	paramPattern  = regexp.MustCompile(`\{[a-z_]+\}`)
+)
+
+// DefineError declares an error and adds it to the API reference. Call it only to initialize a
+// package variable. The message names its parameters in braces, and With supplies their values:
+//
+//	var errTooManyPins = entity.DefineError(entity.TooLarge, "too_many_pins",
+//		"you can pin at most {limit} messages; unpin one first")
+//
+//	return errTooManyPins.With(limit)
+//
+// It panics if reason is not in snake case, or is already declared.
+func DefineError(code Code, reason, message string) *Error {
+	if !reasonPattern.MatchString(reason) || definedErrors[reason] != nil {
+		panic(fmt.Sprintf("entity: error reason %q must be unique and in snake case", reason))
+	}
+	definedErrors[reason] = &Error{Code: code, Reason: reason, Msg: message}
+	return definedErrors[reason]
+}
+
+// DefinedErrors returns all declared errors, sorted by reason.
+func DefinedErrors() []*Error {
+	return slices.SortedFunc(maps.Values(definedErrors), func(a, b *Error) int { return strings.Compare(a.Reason, b.Reason) })
+}
+
+// A Label is a parameter value that appears as Value in Error.Params, and as Text in the message.
+type Label struct {
+	Value any    // a stable identifier, such as pb.Right_PIN
+	Text  string // English, such as "pin messages"
+}
+
+// With returns a copy of a declared error with one value for each parameter, in the order of the
+// message. Values are formatted with fmt.Sprint. `make generate` checks their number.
+func (e *Error) With(values ...any) *Error {
+	params := make(map[string]string, len(values))
+	msg := paramPattern.ReplaceAllStringFunc(e.Msg, func(placeholder string) string {
+		if len(values) == 0 {
+			return placeholder
+		}
+		label, ok := values[0].(Label)
+		if !ok {
+			label = Label{values[0], fmt.Sprint(values[0])}
+		}
+		values = values[1:]
+		params[strings.Trim(placeholder, "{}")] = formatParam(label.Value)
+		return formatParam(label.Text)
+	})
+	return &Error{Code: e.Code, Reason: e.Reason, Params: params, Msg: msg}
+}
+
+// maxParamBytes limits a parameter value, which may repeat the client's input. The longest
+// legitimate values are lists of field names.
+const maxParamBytes = 1024
+
+// formatParam returns value as valid UTF-8, truncated after maxParamBytes.
+func formatParam(value any) string {
+	s := fmt.Sprint(value)
+	if len(s) > maxParamBytes {
+		s = s[:maxParamBytes] + "…"
+	}
+	return strings.ToValidUTF8(s, "")
+}
+
+// ParamNames returns the parameters of a declared error, in the order of its message.
+func (e *Error) ParamNames() []string {
+	names := paramPattern.FindAllString(e.Msg, -1)
+	for i, name := range names {
+		names[i] = strings.Trim(name, "{}")
+	}
+	return names
 }
 
 func (e *Error) Error() string { return e.Msg }
 
-// Errorf returns an *Error. Users see its text.
-func Errorf(c Code, format string, args ...any) *Error {
-	return &Error{c, fmt.Sprintf(format, args...)}
+// Is makes errors.Is compare reasons, so that a declared error matches the copies that With returns.
+func (e *Error) Is(target error) bool {
+	other, ok := target.(*Error)
+	return ok && e != nil && other != nil && e.Reason == other.Reason
 }
 
-// Public returns what clients may see of an error: an *Error as it is, and Internal for all
-// others.
+// Public returns the *Error in err's chain. It returns ErrInternal for any other error, whose text
+// clients must not see, and nil for nil.
 func Public(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	return public(err) // In a function of its own, so that success allocates nothing.
-}
-
-func public(err error) *Error {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
-	return &Error{Internal, "something went wrong on the server"}
+	return ErrInternal
 }

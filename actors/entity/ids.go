@@ -16,8 +16,8 @@ const (
 
 // The rules below as sentences, for error messages.
 const (
-	UserIDRule    = "a user id has 1 to 64 bytes of printable UTF-8 and neither a space nor a colon"
-	DeviceRule    = "a device has 1 to 64 bytes of printable UTF-8 and no space"
+	UserIDRule    = "a user id must be 1 to 64 bytes of printable UTF-8, without spaces or colons"
+	DeviceRule    = "a device id must be 1 to 64 bytes of printable UTF-8, without spaces"
 	RequestIDRule = "a request id has at most 64 bytes of UTF-8 and no zero byte"
 )
 

@@ -114,11 +114,6 @@ func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {
 	}
 }
 
-// ErrNotSignedIn is the error for a device that was signed out.
-func ErrNotSignedIn() error {
-	return entity.Errorf(entity.Unauthorized, "this device was signed out; sign in on it again")
-}
-
 // maxDescriptionBytes is the maximum length of each field in which a client describes
 // itself. The longest model names have 60 bytes.
 const maxDescriptionBytes = 128

@@ -77,13 +77,10 @@ func RequireSelf(v entity.Viewer) error {
 // yet: others may have written to them.
 func RequireKnown(v entity.Viewer, id string) error {
 	if account, _ := Accounts.Get(v); id == "" || account.GetUserId() != id {
-		return ErrNotFound(id)
+		return ErrNotFound.With(id)
 	}
 	return nil
 }
-
-// ErrNotFound returns the refusal for a user who does not exist.
-func ErrNotFound(id string) error { return entity.Errorf(entity.NotFound, "there is no user %s", id) }
 
 // RequireOther returns the person with a user id, who need not exist. It returns an error if
 // that is the caller.

@@ -53,7 +53,7 @@ func (s *Server) addCalendars(clients func() []Site) {
 func (s *Server) calendarOf(x *exchange, buckets ratelimit.Buckets[calendarClient]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.lastSegment())
 	owner = ratelimit.AnonymousCaller(address.Owner.Tenant, s.client(x))
-	reply, p := proto.Message(nil), refusal(conversation.ErrCalendarNotFound())
+	reply, p := proto.Message(nil), refusal(conversation.ErrCalendarNotFound)
 	if ok && s.policy(owner.Tenant) != nil {
 		reply, p = s.query(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Secret[:]})
 	}

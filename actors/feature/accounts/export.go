@@ -118,7 +118,7 @@ func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadE
 		return nil, err
 	}
 	if !user.Accounts.Has(tx) {
-		return nil, user.ErrNotFound(tx.Caller().User)
+		return nil, user.ErrNotFound.With(tx.Caller().User)
 	}
 	if req.Operator && !req.Silent {
 		operators.Put(tx, &pb.OperatorExport{At: tx.Now().UnixMilli()})

@@ -152,7 +152,7 @@ func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
 	if entry, ok := conversation.AlbumEntries.Get(v, pb.AlbumEntryKey{Seq: a.post.Seq, Id: id}); ok && a.Sees(entry) {
 		return entry, nil
 	}
-	return nil, conversation.ErrAlbumItemNotFound()
+	return nil, conversation.ErrAlbumItemNotFound
 }
 
 // findItem returns an item that the caller sees, with its album.

@@ -34,7 +34,7 @@ func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, e
 func existing(v entity.Viewer, id string) (*pb.Account, error) {
 	account := user.Accounts.Edit(v)
 	if account.CreatedAt == 0 {
-		return nil, user.ErrNotFound(id)
+		return nil, user.ErrNotFound.With(id)
 	}
 	return account, user.RequireKnown(v, id)
 }

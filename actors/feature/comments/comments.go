@@ -63,7 +63,7 @@ var (
 func requireReader(v entity.Viewer, above, post uint64) (*pb.PostAccessResponse, error) {
 	said, err := entity.Ask[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
 	if err == nil && (!said.Reads || conversation.Of(v).GetDissolvedAt() != 0) {
-		return nil, conversation.ErrPostNotFound()
+		return nil, conversation.ErrPostNotFound
 	}
 	return said, err
 }

@@ -42,7 +42,7 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 		return nil, err
 	}
 	if account, _ := user.Accounts.Get(tx); req.OwnToken && account.GetCreatedAt() == 0 {
-		return nil, user.ErrNotSignedIn() // A backup from before their sign-up was restored.
+		return nil, user.ErrNotSignedIn // A backup from before their sign-up was restored.
 	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err

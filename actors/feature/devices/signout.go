@@ -28,7 +28,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	}
 	dead, me := user.SignedOut.Edit(tx), tx.Caller().Device
 	if tx.Caller().Key() == "" && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
-		return nil, user.ErrNotSignedIn() // It sent this request before its connection was closed.
+		return nil, user.ErrNotSignedIn // It sent this request before its connection was closed.
 	}
 	resp := &pb.SignOutDeviceResponse{}
 	switch id := req.GetDeviceId(); {
@@ -81,5 +81,5 @@ func requireUnrevoked(tx *entity.Tx, issued int64) error {
 	case now <= last+leeway && issued >= last-leeway:
 		return entity.Errorf(entity.Expired, "this device was signed out a moment ago; connect again with a new token")
 	}
-	return user.ErrNotSignedIn()
+	return user.ErrNotSignedIn
 }

@@ -16,7 +16,7 @@ import (
 func require(tx *entity.Tx, id uint64) error {
 	d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id})
 	if user.RequireSelf(tx) != nil || !ok || d.Left {
-		return conversation.ErrNotFound()
+		return conversation.ErrNotFound
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
 		return nil, errNotFound()
 	case message.Content.GetImage().GetOnce():

@@ -76,7 +76,7 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	row, _ := attached.Get(v, pb.MessageFilesKey{Seq: seq})
 	switch {
 	case message.Revoked:
-		return nil, conversation.ErrRevoked(seq)
+		return nil, conversation.ErrRevoked.With(seq)
 	case row.GetUntil() == 0:
 		return nil, entity.Errorf(entity.Invalid, "message %d has no picture that opens once", seq)
 	case event.By == me.UserId || me.Since >= seq:

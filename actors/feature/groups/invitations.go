@@ -197,7 +197,7 @@ func endInvitation(tx *entity.Tx, user string) bool {
 func decline(tx *entity.Tx, _ *pb.DeclineInvitationRequest) (*pb.DeclineInvitationResponse, error) {
 	by, key := inviters(tx), invitedKey(tx, tx.Caller().User)
 	if len(by) == 0 {
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	row := invitedPeople.Edit(tx, key)
 	row.By, row.Earlier, row.Declined = 0, nil, append(row.Declined, by...)

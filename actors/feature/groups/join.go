@@ -240,7 +240,7 @@ func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
 	case w == joinMethod{} && token != "":
 		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
 	case w == joinMethod{}:
-		return w, conversation.ErrNotFound()
+		return w, conversation.ErrNotFound
 	case w.how == pb.Admission_OPEN && conversation.ModeratesParentTribe(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
 		return w, nil
 	}

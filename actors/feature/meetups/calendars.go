@@ -98,7 +98,7 @@ func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOw
 			return &pb.CalendarOwnerResponse{UserId: account.GetUserId()}, user.RequireMet(v)
 		}
 	}
-	return nil, conversation.ErrCalendarNotFound()
+	return nil, conversation.ErrCalendarNotFound
 }
 
 // readCalendar fails if a tribe does. A calendar program would delete what is missing.

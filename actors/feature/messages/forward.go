@@ -174,7 +174,7 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 	made, _ := copies.Get(v, copiesKey(v, seq))
 	switch {
 	case sent.Revoked:
-		return nil, conversation.ErrRevoked(seq)
+		return nil, conversation.ErrRevoked.With(seq)
 	case conversation.IsStubbed(v, seq) || sent.Content.GetPost() != nil:
 		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
 	case wasCleared(v, seq):

@@ -84,7 +84,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	case !conversation.IsAuthor(tx, message) || sent.System:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can edit it")
 	case sent.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	case sent.Forwarded != nil:
 		return nil, entity.Errorf(entity.Denied, "a forwarded message cannot be edited, because it has the words of its original author")
 	case !conversation.Sendable(tx, sent.Content):

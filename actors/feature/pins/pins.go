@@ -34,7 +34,7 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	case err != nil:
 		return nil, err
 	case sent.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	case conversation.Pins.Has(tx, key):
 		return &pb.PinResponse{}, nil // Nothing changes, so there is no event.
 	}

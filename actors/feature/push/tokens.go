@@ -40,7 +40,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	case !user.Consented(tx, purpose):
 		return nil, entity.Errorf(entity.Denied, "notifications need the consent push (Consents.Give)")
 	case !user.Devices.Has(tx, pb.DeviceKey{Device: device}):
-		return nil, user.ErrNotSignedIn()
+		return nil, user.ErrNotSignedIn
 	}
 	address, err := normalizeAddress(tx, req.Address)
 	if err != nil {

@@ -58,7 +58,7 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	case err != nil:
 		return nil, err
 	case sent.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
 	emoji := make([]string, len(req.Emoji))
 	for i, e := range req.Emoji {

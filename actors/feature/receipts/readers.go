@@ -27,7 +27,7 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	case message.By != me.UserId:
 		return nil, entity.Errorf(entity.Denied, "only the author of a message can see who has read it")
 	case sent.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	case marker(v, me.Number).GetDiscreet():
 		return nil, entity.Errorf(entity.Denied, "you are discreet in this conversation, so you cannot see who has read a message")
 	case marker(v, me.Number).GetOff():

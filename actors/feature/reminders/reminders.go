@@ -134,7 +134,7 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 		return nil, err
 	}
 	if sent.Revoked {
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
 	if err := conversation.RequireUnexpiredAt(v, e, sent, req.Until); err != nil {
 		return nil, err

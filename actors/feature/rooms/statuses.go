@@ -166,7 +166,7 @@ func requireExistingUser(tx *entity.Tx, id string) error {
 	}
 	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: id})
 	if err == nil && card.Person == nil {
-		return user.ErrNotFound(id)
+		return user.ErrNotFound.With(id)
 	}
 	return err
 }

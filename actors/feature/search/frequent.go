@@ -113,7 +113,7 @@ func forgetFrequent(tx *entity.Tx, req *pb.ForgetFrequentRequest) (*pb.ForgetFre
 		return nil, err
 	}
 	if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); !ok || d.Left {
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	if setting, _ := settings.Get(tx); !setting.GetOff() {
 		row := &pb.FrequentForgotten{Since: tx.Now().UnixMilli() + 1, Until: tx.Now().Add(ratingHorizon).UnixMilli()}

@@ -189,7 +189,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	login := device.GetLogin()
 	if login == nil || login.Id != req.Login {
-		return nil, user.ErrNotSignedIn()
+		return nil, user.ErrNotSignedIn
 	}
 	repeated := req.Rotations+1 == login.Rotations && req.Request == login.Request
 	if req.Elsewhere || req.Rotations < login.Rotations && !repeated {

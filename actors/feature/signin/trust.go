@@ -128,7 +128,7 @@ func requireSignedIn(v entity.Viewer) error {
 		return err
 	}
 	if user.Credentials.Has(v) && !user.Devices.Has(v, pb.DeviceKey(thisDevice(v))) {
-		return user.ErrNotSignedIn()
+		return user.ErrNotSignedIn
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
 	egress := conversation.NewEgressFilter(v)
 	if err := egress.Check(v.Event(req.Seq), message); err != nil {

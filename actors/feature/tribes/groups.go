@@ -104,7 +104,7 @@ func requireTribeMembers(tx *entity.Tx, users []string) error {
 	case err != nil:
 		return err
 	case len(said.Outsiders) > 0 && said.Outsiders[0] == tx.Caller().User:
-		return conversation.ErrNotFound()
+		return conversation.ErrNotFound
 	case len(said.Outsiders) > 0:
 		return entity.Errorf(entity.Denied, "this group is only for members of its tribe, and %s is not one", said.Outsiders[0])
 	case said.Frozen:
@@ -209,7 +209,7 @@ func listGroups(v *entity.View, _ *pb.TribeGroupsRequest) (*pb.TribeGroupsRespon
 func groupCard(v *entity.View, req *pb.TribeGroupCardRequest) (*pb.TribeGroupCard, error) {
 	info := conversation.Of(v)
 	if !inTribe(v) || info.DissolvedAt != 0 {
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
 	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil

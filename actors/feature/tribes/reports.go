@@ -92,7 +92,7 @@ func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedRe
 	case req.ItemId != 0 && (req.Seq == 0 || req.PlaceId != 0):
 		return nil, entity.Errorf(entity.Invalid, "item_id needs the seq of an album, and no place_id")
 	case !conversation.HasPosts(tx) || info.DissolvedAt != 0:
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	case req.Seq == 0 && req.UserId == "" && isTribe(tx):
 		return copyOfTribe(tx)
 	case req.Seq == 0 && req.UserId == "":
@@ -110,12 +110,12 @@ func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedRe
 	found, err := reportedMessage(tx, req)
 	if err != nil {
 		if _, here := conversation.Member(tx, tx.Caller().User); !here {
-			return nil, conversation.ErrNotFound()
+			return nil, conversation.ErrNotFound
 		}
 		return nil, err
 	}
 	if m, _ := conversation.Member(tx, found.About.Accused); m == nil && found.About.Accused != "" { // They are being erased.
-		return nil, conversation.ErrRevoked(req.Seq)
+		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
 	return found, nil
 }
@@ -149,7 +149,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	if m, _ := conversation.Member(tx, tx.Caller().User); m == nil && info.Visibility == pb.Conversation_HIDDEN {
 		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Without an answer there is none.
 		if !slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == tx.Self().ID }) {
-			return nil, conversation.ErrNotFound()
+			return nil, conversation.ErrNotFound
 		}
 	}
 	t, _ := conversation.Tribes.Get(tx)
@@ -161,7 +161,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	owner := conversation.Of(tx).PageOf
 	if owner == "" {
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	card, err := entity.Ask[*pb.CardResponse](tx, &pb.CardRequest{UserId: owner})
 	if err != nil {
@@ -169,7 +169,7 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	}
 	p := card.GetPerson()
 	if p == nil { // They are being erased.
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	var avatar *pb.Image
 	if p.Avatar != "" {
@@ -197,12 +197,12 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedRespo
 		}
 	}
 	if _, err := conversation.RequireReader(v); err != nil || req.TribeId == 0 || conversation.Of(v).GetParentId() != req.TribeId {
-		return nil, conversation.ErrNotFound()
+		return nil, conversation.ErrNotFound
 	}
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
 	if inTribe(v) {
 		if _, here := conversation.Member(v, v.Caller().User); !here && conversation.ModeratesParentTribe(v, v.Caller().User) {
-			return nil, conversation.ErrNotFound() // The case would give them files that they can no longer fetch.
+			return nil, conversation.ErrNotFound // The case would give them files that they can no longer fetch.
 		}
 		about.Kind = pb.ReportCase_MESSAGE
 	}
@@ -220,7 +220,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	case err != nil:
 		return nil, err
 	case message.Revoked:
-		return nil, conversation.ErrRevoked(about.Seq)
+		return nil, conversation.ErrRevoked.With(about.Seq)
 	}
 	about.Accused, about.EditedAt = event.By, message.EditedAt
 	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
