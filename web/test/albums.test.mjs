@@ -35,8 +35,8 @@ browserTest(
     await goes(ann, `#/t/${conversation_id}/albums`);
     await button(ann, 'New album').click();
     await sheet(ann).page.getByLabel('Title').fill('Sharp Island');
-    await sheet(ann).page.getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-    await sheet(ann).page.getByText('It is also on the open web').waitFor();
+    await sheet(ann).page.getByRole('combobox', { name: 'Audience' }).selectOption('Everyone');
+    await sheet(ann).page.getByText('Anyone on the web, including search engines').waitFor();
     await button(ann, 'Create').click();
     await adds(ann, ['dawn', 'cove']);
     await until(2, () => prints(ann).count());
@@ -44,7 +44,7 @@ browserTest(
 
     await goes(bob, album);
     await adds(bob, ['dusk']);
-    await sheet(bob).page.getByText('This album is on the open web').waitFor();
+    await sheet(bob).page.getByText('search engines, can see this album').waitFor();
     await button(sheet(bob), 'Add photos').click();
     await until(3, () => prints(bob).count());
     await prints(bob).last().click();
@@ -57,18 +57,18 @@ browserTest(
     await prints(cat).nth(1).click();
     await button(cat, 'Next').click();
     await sheet(cat).page.getByText('Cat falls in').waitFor();
-    await button(cat, 'Remove me from this picture').click();
-    await button(cat, 'Ask to remove it').click();
+    await button(cat, 'Request removal').click();
+    await button(cat, 'Send request').click();
     await until(2, () => prints(cat).count());
-    await bob.page.getByText('It is hidden, and without an answer it is removed').waitFor();
+    await bob.page.getByText('It’s hidden and will be removed unless you respond').waitFor();
     await fixture.screenshot(bob, 'albums-plea');
     await button(bob, 'Remove').click();
-    await cat.page.getByText('The picture was removed.').waitFor();
+    await cat.page.getByText('The photo was removed.').waitFor();
     await fixture.screenshot(cat, 'albums-answered');
 
     await ann.page.locator('.one-post').getByRole('button', { name: 'Share' }).click();
     await ann.page.getByRole('menuitem', { name: 'Copy link' }).click();
-    await ann.page.getByText('The link is copied.').waitFor();
+    await ann.page.getByText('Link copied.').waitFor();
     const nobody = await shared.browser.newContext({ javaScriptEnabled: false });
     try {
       const page = await nobody.newPage();

@@ -26,7 +26,8 @@ browserTest(
     const [ann, bob, cat] = all;
     const presses = (p, name) => p.page.getByRole('button', { name }).first().click();
     const near = (p, name) => p.page.getByRole('list', { name: /^Within/ }).getByRole('button', { name });
-    const met = (p, name) => p.page.getByRole('list', { name: 'Met' }).getByRole('listitem').filter({ hasText: name });
+    const met = (p, name) =>
+      p.page.getByRole('list', { name: 'Crossed paths' }).getByRole('listitem').filter({ hasText: name });
 
     for (const p of all) await p.page.locator('[href="#/nearby"]').click();
     for (const p of [ann, bob]) {
@@ -38,9 +39,9 @@ browserTest(
     assert.equal(await met(ann, 'Cat Leung').count(), 0, 'Cat has not turned it on');
 
     for (const p of all) {
-      await presses(p, 'Shorter or longer');
+      await presses(p, 'Change duration');
       await p.page.getByRole('menuitem').last().click();
-      await presses(p, 'Agree and show me');
+      await presses(p, 'Agree and continue');
     }
     for (const name of ['Bob Keane', 'Cat Leung', 'Priya Raman']) await near(ann, name).waitFor();
     await near(cat, 'Ann Orlova').waitFor();
@@ -65,15 +66,15 @@ browserTest(
     await near(ann, 'Cat Leung').waitFor({ state: 'detached' });
     await near(ann, 'Bob Keane').waitFor();
 
-    await presses(ann, 'Write Bob Keane');
+    await presses(ann, 'Message Bob Keane');
     await ann.writes('Was that you at the next table?');
-    await presses(bob, 'Write Ann Orlova');
+    await presses(bob, 'Message Ann Orlova');
     await bob.sees('Was that you at the next table?');
 
     await ann.page.locator('[href="#/nearby"]').click();
     await bob.page.locator('[href="#/nearby"]').click();
-    await presses(bob, 'Forget Ann Orlova');
-    await bob.page.getByRole('dialog').getByRole('button', { name: 'Forget' }).click();
+    await presses(bob, 'Remove Ann Orlova');
+    await bob.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await near(ann, 'Bob Keane').waitFor();
     await met(ann, 'Bob Keane').waitFor({ state: 'detached' });
   },
@@ -86,9 +87,9 @@ browserTest("with a fast clock the page takes its fixes as fast, so one can watc
     permissions: ['geolocation'],
   });
   await ann.page.locator('[href="#/nearby"]').click();
-  await ann.page.getByRole('button', { name: 'Shorter or longer' }).click();
+  await ann.page.getByRole('button', { name: 'Change duration' }).click();
   await ann.page.getByRole('menuitem').last().click();
-  await ann.page.getByRole('button', { name: 'Agree and show me' }).click();
+  await ann.page.getByRole('button', { name: 'Agree and continue' }).click();
   await ann.page.getByRole('button', { name: 'Hide' }).waitFor();
   await ann.context.setGeolocation({ latitude: 48.853, longitude: 2.369, accuracy: 20 });
   await until(latLngToCell(48.853, 2.369, 8), async () => (await ann.call('Nearby.State')).area);

@@ -38,11 +38,11 @@ browserTest(
       until(names, async () => (await page.locator('.found-one h2 > a').allTextContents()).sort());
     await page.getByRole('link', { name: 'Tribes' }).first().click();
     await link('Discover').click();
-    await page.getByRole('searchbox', { name: 'Words to look for' }).fill('fjord');
+    await page.getByRole('searchbox', { name: 'Search terms' }).fill('fjord');
     await shows('Fjordless Scullers', 'Fjordside Scullers');
     await page.getByRole('searchbox').fill('');
-    await button('Another place').click();
-    await page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('tromso');
+    await button('Other location').click();
+    await page.getByRole('textbox', { name: 'City or coordinates' }).fill('tromso');
     await page.getByRole('button', { name: /^Tromsø/ }).click();
     await button('Near Tromsø').waitFor();
     await shows('Fjordside Scullers');
@@ -53,7 +53,7 @@ browserTest(
     );
     await button('Near Tromsø').click();
     await button('Near me').click();
-    await page.getByText('The server is told only a district').waitFor();
+    await page.getByText('Only your district').waitFor();
     await shows('Fjordside Scullers');
     assert.ok(
       sent.some((frame) => frame.includes(latLngToCell(tromso.latitude, tromso.longitude, 5))),
@@ -72,7 +72,7 @@ browserTest(
     await page.evaluate(() => {
       location.hash = '#/t';
     });
-    await page.getByText('That is all.').waitFor();
+    await page.getByText('You’re all caught up.').waitFor();
     await until(5, async () => (await bob.call('Posts.Get', { conversation_id: near, seq: older })).post.views);
     await bob.says(near, 'Regatta on Sunday');
     await until(1, async () => (await ann.dialog(near)).state.unread && 1);
@@ -82,16 +82,16 @@ browserTest(
     await post('Regatta').getByRole('link', { name: '0 comments' }).click();
     await page.getByRole('textbox', { name: 'Write a comment' }).waitFor();
     await page.locator('.one-post > .bar > a').click();
-    await page.getByText('That is all.').waitFor();
+    await page.getByText('You’re all caught up.').waitFor();
 
     await link('For you').click();
     await button('Turn on recommendations').click();
     await page
-      .getByRole('group', { name: 'Shares the tag “skiff” with Fjordside Scullers' })
+      .getByRole('group', { name: 'Tagged “skiff”, like Fjordside Scullers' })
       .getByText('Fjordless Scullers')
       .waitFor();
     await button('Not interested').click();
-    await page.getByRole('heading', { name: 'Nothing to recommend yet' }).waitFor();
+    await page.getByRole('heading', { name: 'No recommendations yet' }).waitFor();
     await button('Turn off').click();
     await button('Turn on recommendations').click();
     await shows('Fjordless Scullers');

@@ -60,16 +60,16 @@ const slowly = { timeout: 30_000 };
 
 browserTest('a location is sent as a message, and leads to a map only by a press', async (fixture) => {
   const { ann, bob } = await two(fixture);
-  await ann.locates('Send where I am now');
+  await ann.locates('Send my current location');
   await bob.sees('48.86123, 2.33679');
   assert.match(
     await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).getAttribute('href'),
     /mlat=48.861234&mlon=2.336789&zoom=17/,
   );
-  assert.equal(await bob.log.getByText('May be off').count(), 0);
+  assert.equal(await bob.log.getByText('Accurate to').count(), 0);
   await ann.context.setGeolocation({ ...home, accuracy: 1400 });
-  await ann.locates('Send where I am now');
-  await Promise.all([ann.sees('May be off by 1.4 km'), bob.sees('May be off by 1.4 km')]);
+  await ann.locates('Send my current location');
+  await Promise.all([ann.sees('Accurate to 1.4 km'), bob.sees('Accurate to 1.4 km')]);
   assert.match(
     await bob.log.getByRole('link', { name: 'Open in OpenStreetMap' }).last().getAttribute('href'),
     /zoom=13/,
@@ -87,7 +87,7 @@ browserTest('two share their live locations, are told when they are near, and no
   await bob.log.getByRole('img', { name: /^Map.*Ann/ }).waitFor();
   await bob.shares();
 
-  await bob.presses('Show everybody');
+  await bob.presses('View all live locations');
   const all = bob.page.getByRole('dialog', { name: 'Live location' });
   await all.getByText('Ann · 2 km').waitFor();
   await all.getByRole('combobox').selectOption('500 m');
@@ -96,11 +96,11 @@ browserTest('two share their live locations, are told when they are near, and no
   await until(500, async () => (await bob.call('Live.List', { conversation_id: talk })).live[1].near_m); // From now on each point is stored, and compared.
   await ann.context.setGeolocation(north(1700));
   await all.getByText('Ann · 300 m').waitFor(slowly);
-  await all.getByText('Ann is near: 300 m').waitFor(slowly);
-  await ann.strip.getByText('Bob is near: 300 m').waitFor();
+  await all.getByText('Ann is nearby: 300 m').waitFor(slowly);
+  await ann.strip.getByText('Bob is nearby: 300 m').waitFor();
   await ann.strip.getByRole('link', { name: 'Bob' }).waitFor();
   await ann.call('Dialogs.SetHidden', { conversation_id: talk, hidden: true });
-  await ann.strip.getByText('Somebody is near: 300 m').waitFor();
+  await ann.strip.getByText('Someone is nearby: 300 m').waitFor();
   assert.doesNotMatch(await ann.strip.innerHTML(), /Bob|href="#\/c/, 'the strip gives a hidden chat away');
 
   // Other screens bring stylesheets of their own, which must leave the strip alone.
@@ -139,23 +139,23 @@ browserTest(
     await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
     await ann.call('Privacy.Set', { act: 'SEE_LIVE', audience: 'NOBODY' });
     const { seq } = await ann.call('Live.Start', { conversation_id: talk, seconds: 24 * 3600 });
-    await bob.sees('No position to show');
+    await bob.sees('Location unavailable');
     await ann.strip.getByText('from another device').waitFor();
 
-    await ann.strip.getByText('Nobody in that chat sees it').waitFor();
+    await ann.strip.getByText('hide it from everyone in that chat').waitFor();
     await fixture.screenshot(ann, 'live-unseen');
-    await ann.presses('Choose who sees it');
+    await ann.presses('Choose who can see it');
     await ann.page
       .getByRole('dialog', { name: 'Your live location' })
       .getByRole('radio', { name: /^Everyone/ })
       .check();
     await ann.presses('Done');
-    await ann.strip.getByText('Nobody in that chat sees it').waitFor({ state: 'detached' });
+    await ann.strip.getByText('hide it from everyone in that chat').waitFor({ state: 'detached' });
 
     await ann.call('Live.Move', { conversation_id: talk, seq, point: { latitude: 48 } });
     await bob.log.getByText('Updated at').waitFor();
     await bob.page.clock.setSystemTime(Date.now() + 21 * 3_600_000);
-    await bob.presses('Show everybody');
+    await bob.presses('View all live locations');
     await bob.page.getByRole('dialog').getByText('Last updated 21 hours ago').waitFor();
     await bob.page.locator('dialog .walker.past').waitFor();
     await fixture.screenshot(bob, 'live-stale');
@@ -194,10 +194,10 @@ browserTest('no live location begins with a fix that is rough, or with none', as
   await ann.call('Consents.Give', { purpose: 'live_location', version: 1 });
   await ann.context.setGeolocation({ ...home, accuracy: 5000 });
   await ann.locates('Share my live location');
-  await ann.page.getByText('knows only roughly').waitFor();
+  await ann.page.getByText('isn’t accurate enough').waitFor();
   await ann.context.setGeolocation(null);
   await ann.presses('Share my live location');
-  await ann.page.getByText('cannot find out where you are').waitFor(slowly);
+  await ann.page.getByText('Couldn’t get your location').waitFor(slowly);
   assert.deepEqual(await ann.call('Live.List', { conversation_id: talk }), {});
 });
 

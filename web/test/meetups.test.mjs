@@ -66,10 +66,10 @@ browserTest(
       .fill(`${wall(72 * hour).slice(0, 10)}T07:30`);
     await sheet(ann).getByLabel('Address or link').fill('Sha Ha slipway');
     await sheet(ann).getByLabel('Latitude, longitude').fill('22.38641, 114.27712');
-    await sheet(ann).getByRole('spinbutton', { name: 'Seats' }).fill('2');
-    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
+    await sheet(ann).getByRole('spinbutton', { name: 'Attendee limit' }).fill('2');
+    await sheet(ann).getByRole('combobox', { name: 'Audience' }).selectOption('Everyone');
     await looked(fixture, ann, 'form');
-    await button(sheet(ann), 'Announce').click();
+    await button(sheet(ann), 'Create event').click();
     await card(ann, 'Dawn swim').getByText('07:30 – 09:30').waitFor();
     assert.deepEqual(
       [latLngToCell(22.38641, 114.27712, 8), '22.386', '114.277'].map((part) => sent.join().includes(part)),
@@ -79,7 +79,7 @@ browserTest(
     const [{ seq }] = (await dan.call('Meetups.List', { conversation_id })).meetups;
 
     const next = card(bob, 'Next event');
-    await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
+    await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Hide my name' }).check(); // It holds on the other card, too.
     await button(next, 'Going').dblclick();
     await next.getByText('Sha Ha slipway').waitFor();
     assert.equal((await dan.call('Meetups.Attendees', { conversation_id, seq })).people, undefined);
@@ -91,36 +91,36 @@ browserTest(
     await hers.getByText('08:30 – 10:30').waitFor();
     await hers.getByText(/^07:30 – 09:30 in Hong Kong/).waitFor();
     await looked(fixture, cat, 'stranger');
-    await button(hers, 'Join the tribe to answer').click();
-    await hers.getByRole('checkbox', { name: 'Don’t list me' }).check();
+    await button(hers, 'Join tribe to RSVP').click();
+    await hers.getByRole('checkbox', { name: 'Hide my name' }).check();
     await button(hers, 'Waitlist').click();
-    await hers.getByText('Full · you are 1st on the waiting list').waitFor();
-    await hers.getByText('You get the address with your seat').waitFor();
+    await hers.getByText('Full · you’re 1st on the waitlist').waitFor();
+    await hers.getByText('You’ll see the address once you have a spot').waitFor();
     assert.doesNotMatch(await cat.page.locator('body').textContent(), /Sha Ha/);
     await looked(fixture, cat, 'waiting');
     await looked(fixture, bob, 'beside');
 
-    await button(next, 'Can’t').click();
-    await button(sheet(bob), 'Give it up').click();
+    await button(next, 'Can’t go').click();
+    await button(sheet(bob), 'Cancel RSVP').click();
     await gone(bob.page.getByText('Sha Ha slipway').first());
     await hers.getByText('Sha Ha slipway').waitFor();
     await hers
-      .getByRole('group', { name: 'Your seat' })
+      .getByRole('group', { name: 'Your ticket' })
       .getByText(/^\d+-\w+$/)
       .waitFor();
     assert.equal(await button(hers, 'Going').getAttribute('aria-pressed'), 'true');
-    await button(hers, 'Show the area').click();
+    await button(hers, 'Show area').click();
     await hers.getByText(/Within about 500 m of 22\.3\d\d, 114\.2\d\d/).waitFor();
     await looked(fixture, cat, 'seated');
     await button(next, /2 going/).click();
-    await sheet(bob).getByText('Some people are counted and not listed.').waitFor();
+    await sheet(bob).getByText('Some attendees are hidden.').waitFor();
     assert.doesNotMatch(await sheet(bob).innerText(), /Cat/);
 
     await goes(cat, '#/t/activity');
-    await cat.page.getByRole('link', { name: /You have a seat now.*Dawn swim/ }).waitFor();
+    await cat.page.getByRole('link', { name: /You got a spot.*Dawn swim/ }).waitFor();
     await ann.call('Messages.Revoke', { conversation_id, seq });
-    await cat.page.getByRole('link', { name: /An event was called off.*It was deleted/ }).click();
-    await cat.page.getByRole('heading', { name: 'Nothing is planned' }).waitFor();
+    await cat.page.getByRole('link', { name: /Event canceled.*no longer available/ }).click();
+    await cat.page.getByRole('heading', { name: 'No upcoming events' }).waitFor();
   },
 );
 
@@ -143,8 +143,8 @@ browserTest(
     await sheet(ann).getByRole('combobox', { name: 'Repeats' }).selectOption('weekly');
     await sheet(ann).getByRole('combobox', { name: 'How often' }).selectOption('Every 2 weeks');
     await sheet(ann).getByRole('spinbutton', { name: 'Number of dates' }).fill('3');
-    await sheet(ann).getByRole('combobox', { name: 'Guests for each person' }).selectOption('2');
-    await button(sheet(ann), 'Announce').click();
+    await sheet(ann).getByRole('combobox', { name: 'Guests per attendee' }).selectOption('2');
+    await button(sheet(ann), 'Create event').click();
     const rows = (p) => p.page.getByRole('listitem').getByRole('link', { name: /^Sauna/ });
     await until(3, () => rows(ann).count());
     const [{ seq }] = (await cat.call('Meetups.List', { conversation_id })).meetups;
@@ -155,7 +155,7 @@ browserTest(
     await his.getByText('in 3 hours').waitFor();
     await his.getByRole('combobox', { name: 'Guests' }).selectOption('+ 1 guest');
     await button(his, 'Going').click();
-    const code = await his.getByRole('group', { name: 'Your seat' }).getByRole('code').innerText();
+    const code = await his.getByRole('group', { name: 'Your ticket' }).getByRole('code').innerText();
     await his.getByRole('radio').nth(1).check();
     await his.getByText(/Every 2 weeks on \w+day · date 2 of 3/).waitFor();
     await goes(bob, `#/t/${conversation_id}/${seq}/9`); // There is no such date.
@@ -169,17 +169,17 @@ browserTest(
 
     await rows(ann).nth(1).click();
     await card(ann, 'Sauna').getByText('date 2 of 3').waitFor();
-    await chooses(ann, 'Manage', 'Call off this date');
-    await button(sheet(ann), 'Call off this date').click();
-    await card(ann, 'Sauna').getByText('Called off').waitFor();
-    await until(1, () => rows(bob).filter({ hasNotText: 'Called off' }).count());
+    await chooses(ann, 'Manage', 'Cancel this date');
+    await button(sheet(ann), 'Cancel this date').click();
+    await card(ann, 'Sauna').getByText('Canceled').waitFor();
+    await until(1, () => rows(bob).filter({ hasNotText: 'Canceled' }).count());
     await looked(fixture, bob, 'mine');
     await goes(bob, '#/t/activity');
-    await bob.page.getByRole('link', { name: /An event was called off.*Sauna/ }).waitFor();
+    await bob.page.getByRole('link', { name: /Event canceled.*Sauna/ }).waitFor();
     await looked(fixture, bob, 'activity');
     await goes(bob, `#/t/${conversation_id}/${seq}`); // As a push does.
     await his.getByText('date 2 of 3').waitFor();
-    await his.getByText('Called off').waitFor();
+    await his.getByText('Canceled').waitFor();
     assert.equal(await button(his, 'Going').count(), 0);
     await looked(fixture, bob, 'called-off');
     await his.getByRole('radio').first().check();
@@ -191,26 +191,26 @@ browserTest(
     for (const [typed, said] of [
       ['1-AAAA', 'This is nobody with a seat'],
       [code.toLowerCase(), 'Bob is checked in · + 1 guest'],
-      [code, 'Bob was checked in before'],
+      [code, 'Bob already checked in'],
     ]) {
       await field.fill(typed);
       await field.press('Enter');
       await sheet(ann).getByRole('status').getByText(said).waitFor();
     }
     await his.getByText('Checked in · + 1 guest').waitFor();
-    await button(sheet(ann), 'Turn away Cat').click();
+    await button(sheet(ann), 'Remove Cat').click();
     await looked(fixture, ann, 'guests');
-    await button(sheet(ann), 'Turn away').click();
+    await button(sheet(ann), 'Remove').click();
     await gone(button(sheet(ann), 'Check in Cat'));
     await until(
       'REMOVED_BY_ORGANISER',
       async () => (await cat.call('Meetups.Get', { conversation_id, seq })).meetup.mine.state,
     );
-    await button(sheet(ann), 'Turned away').click();
-    await button(sheet(ann), 'Let back Cat').waitFor();
+    await button(sheet(ann), 'Removed').click();
+    await button(sheet(ann), 'Allow RSVP from Cat').waitFor();
     await looked(fixture, ann, 'turned-away');
-    await button(sheet(ann), 'Let back Cat').click();
-    await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
+    await button(sheet(ann), 'Allow RSVP from Cat').click();
+    await sheet(ann).getByRole('status').getByText('Cat can RSVP again').waitFor();
     await cat.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
   },
 );
@@ -223,25 +223,25 @@ browserTest(
     const year = new Date().getUTCFullYear() + 1;
     const night = `${year}-03-${31 - new Date(Date.UTC(year, 2, 31)).getUTCDay()}`; // The last Sunday of March.
     await goes(ann, `#/t/${conversation_id}`);
-    await button(ann.page, 'Новая встреча').click();
+    await button(ann.page, 'Новое мероприятие').click();
     await sheet(ann).getByLabel('Название').fill('Ночной заплыв');
     await sheet(ann).getByLabel('Начало').fill(`${night}T02:30`);
-    await button(sheet(ann), 'Объявить').click();
+    await button(sheet(ann), 'Создать').click();
     await sheet(ann).getByRole('alert').getByText('В эту ночь нет времени 02:30').waitFor();
     await looked(fixture, ann, 'refused');
     await ann.page.keyboard.press('Escape');
-    await button(ann.page, 'Новая встреча').click();
+    await button(ann.page, 'Новое мероприятие').click();
     await sheet(ann).getByLabel('Начало').fill(`${night}T03:30`);
-    await button(sheet(ann), 'Объявить').click();
+    await button(sheet(ann), 'Создать').click();
     await card(ann, 'Ночной заплыв').getByText('03:30 – 05:30').waitFor();
 
-    await chooses(ann, 'Управлять', 'Перенести');
+    await chooses(ann, 'Управление', 'Перенести');
     await sheet(ann).getByLabel('Начало').fill(`${night}T12:00`);
     await button(sheet(ann), 'Сохранить').click();
     await card(ann, 'Ночной заплыв').getByText('12:00 – 14:00').waitFor();
-    await chooses(ann, 'Управлять', 'Изменить встречу');
+    await chooses(ann, 'Управление', 'Изменить мероприятие');
     await sheet(ann).getByLabel('Название').fill('Дневной заплыв');
-    await sheet(ann).getByRole('spinbutton', { name: 'Мест' }).fill('5');
+    await sheet(ann).getByRole('spinbutton', { name: 'Число мест' }).fill('5');
     await button(sheet(ann), 'Сохранить').click();
     await card(ann, 'Дневной заплыв').getByText('осталось 5 мест').waitFor();
   },
@@ -265,32 +265,32 @@ browserTest(
     await looked(fixture, ann, 'shared');
     await ann.log.getByRole('link', { name: /^Picnic/ }).click();
     await button(card(ann, 'Picnic'), 'Going').click();
-    await card(ann, 'Picnic').getByRole('group', { name: 'Your seat' }).waitFor();
+    await card(ann, 'Picnic').getByRole('group', { name: 'Your ticket' }).waitFor();
     const [file] = await Promise.all([
       ann.page.waitForEvent('download'),
-      chooses(ann, 'Add to calendar', 'Download a copy'),
+      chooses(ann, 'Add to calendar', 'Download .ics file'),
     ]);
     assert.equal(file.suggestedFilename(), 'Picnic.ics');
     assert.match(await readFile(await file.path(), 'utf8'), /^SUMMARY:Picnic/m);
 
     await chooses(ann, 'Add to calendar', 'Subscribe to my events');
-    await sheet(ann).getByText('The address is a secret').waitFor();
-    await button(sheet(ann), 'Get an address').click();
-    const address = () => sheet(ann).getByRole('textbox', { name: 'Address of the calendar' }).inputValue();
+    await sheet(ann).getByText('Keep this link private').waitFor();
+    await button(sheet(ann), 'Get link').click();
+    const address = () => sheet(ann).getByRole('textbox', { name: 'Calendar link' }).inputValue();
     const read = (url) => fetch(url).then(async (r) => (r.ok ? /^SUMMARY:(.*)/m.exec(await r.text())?.[1] : r.status));
     const first = await address();
     assert.equal(
-      await sheet(ann).getByRole('link', { name: 'Open in my calendar program' }).getAttribute('href'),
+      await sheet(ann).getByRole('link', { name: 'Open in calendar app' }).getAttribute('href'),
       first.replace('http:', 'webcal:'),
     );
     assert.equal(await read(first), 'Picnic');
     await looked(fixture, ann, 'calendar');
-    await button(sheet(ann), 'New address').click();
-    await sheet(ann).getByText('This is the new address').waitFor();
+    await button(sheet(ann), 'Reset link').click();
+    await sheet(ann).getByText('The old link no longer works').waitFor();
     const second = await address();
     assert.deepEqual([await read(first), await read(second)], [404, 'Picnic']);
-    await button(sheet(ann), 'End subscription').click();
-    await sheet(ann).getByText('The address has stopped working.').waitFor();
+    await button(sheet(ann), 'Unsubscribe').click();
+    await sheet(ann).getByText('The link no longer works.').waitFor();
     assert.equal(await read(second), 404);
   },
 );
@@ -302,7 +302,7 @@ browserTest('an event that is on its way is not offered to be announced again', 
   await button(ann.page, 'New event').click();
   await sheet(ann).getByLabel('Title').fill('Picnic');
   ann.link.silence();
-  await button(sheet(ann), 'Announce').click();
+  await button(sheet(ann), 'Create event').click();
   await until(1, async () => (await ann.call('Meetups.List', { conversation_id })).meetups?.length);
   await ann.page.keyboard.press('Escape');
   await button(ann.page, 'New event').click();
@@ -326,7 +326,7 @@ browserTest('an event repeats on the last Friday of each month', async (fixture)
     .fill(new Date(lastFriday(2)).toISOString().slice(0, 16));
   await sheet(ann).getByRole('combobox', { name: 'Repeats' }).selectOption('Every month on the last Friday');
   await looked(fixture, ann, 'recurrence');
-  await button(sheet(ann), 'Announce').click();
+  await button(sheet(ann), 'Create event').click();
   await gone(sheet(ann));
   const { meetups } = await ann.call('Meetups.List', { conversation_id });
   assert.deepEqual(

@@ -66,8 +66,8 @@ async function visitor(fixture, name, geolocation, settings) {
     within: (km) => p.page.getByRole('list', { name: `Within ${km} km` }).getByRole('button'),
     remembered: () => p.page.evaluate(() => Object.entries(localStorage).find(([key]) => key.endsWith('/places'))?.[1]),
     async showsUp() {
-      await p.presses('Show me for 3 hours');
-      await p.presses('Agree and show me');
+      await p.presses('Be visible for 3 hours');
+      await p.presses('Agree and continue');
       await p.page.getByRole('button', { name: 'Hide' }).waitFor();
     },
   });
@@ -100,7 +100,7 @@ browserTest(
       await visitor(fixture, 'Cat', paris.bastille),
     ];
     const [ann, bob, cat] = all;
-    await ann.presses('Show me for 3 hours');
+    await ann.presses('Be visible for 3 hours');
     await ann.presses('Cancel');
     assert.equal(await ann.remembered(), undefined, 'the browser was asked before the consent');
     for (const p of all) await p.showsUp();
@@ -108,7 +108,7 @@ browserTest(
     await lists(ann, 5, ['Cat']);
     await lists(cat, 5, ['Ann', 'Bob']);
     await lists(bob, 2, ['Ann']);
-    await ann.page.getByRole('img', { name: 'Map of your area, which is about 1 km wide' }).waitFor();
+    await ann.page.getByRole('img', { name: 'Map of your area, about 1 km wide' }).waitFor();
     await ann.within(2).click();
     await ann.page.getByRole('dialog').getByRole('heading', { name: 'Bob' }).waitFor();
     await ann.presses('Close');
@@ -120,7 +120,7 @@ browserTest(
     assert.equal(await bob.remembered(), undefined);
 
     await cat.call('Consents.Withdraw', { purpose: 'nearby' }); // On another device, while they look at the list.
-    await cat.finds('You are hidden');
+    await cat.finds('You’re hidden');
     assert.equal(await cat.within(5).count(), 0);
     assert.equal(await cat.remembered(), undefined);
 
@@ -163,7 +163,7 @@ browserTest(
     assert.equal(ann.asked('Nearby.Show').length, 1);
 
     await ann.context.clearPermissions();
-    await ann.finds('You are hidden now, because your browser');
+    await ann.finds('You’re now hidden because location access');
     await until(false, () => isShown(ann));
   },
 );
@@ -175,11 +175,11 @@ browserTest(
     const ann = await visitor(fixture, 'Ann', home);
     const marks = async (count) => {
       await ann.presses('Private places');
-      await ann.presses('Never show me here');
-      await ann.finds('is private now');
+      await ann.presses('Add current location');
+      await ann.finds('Private place added');
       assert.deepEqual(await ann.page.evaluate(accessibilityViolations), []);
       await ann.presses('Close');
-      await ann.finds(`${count} in this browser`);
+      await ann.finds(`${count} saved in this browser`);
     };
     await ann.context.addInitScript({ path: axe });
     await ann.page.reload();
@@ -196,13 +196,13 @@ browserTest(
     await ann.page.evaluate(() => {
       location.hash = '#/nearby';
     });
-    await ann.presses('Show me for 3 hours');
-    await ann.presses('Agree and show me');
+    await ann.presses('Be visible for 3 hours');
+    await ann.presses('Agree and continue');
     await ann.finds('one of your private places');
     assert.deepEqual(ann.asked('Nearby.Show'), []);
 
     await ann.context.setGeolocation(work);
-    await ann.presses('Show me for 3 hours');
+    await ann.presses('Be visible for 3 hours');
     await ann.finds('never on a map');
     await ann.page.getByRole('link', { name: 'Chats' }).click();
     await ann.context.setGeolocation(neighbour);
@@ -219,7 +219,7 @@ browserTest(
 
     await ann.page.locator('[href="#/nearby"]').click();
     await ann.context.setGeolocation(work);
-    await ann.presses('Show me for 3 hours');
+    await ann.presses('Be visible for 3 hours');
     await ann.finds('never on a map');
     await marks(2);
     await until(false, () => isShown(ann));
@@ -234,13 +234,13 @@ browserTest(
     await ann.presses('Private places');
     await ann.presses('Delete place 2');
     await ann.presses('Close');
-    await ann.presses('Show me for 3 hours');
+    await ann.presses('Be visible for 3 hours');
     await ann.finds('never on a map');
     assert.match(await ann.remembered(), /47\.497912/);
     await ann.page.goto('about:blank');
     await ann.call('Consents.Withdraw', { purpose: 'nearby' }); // While the page is closed.
     await ann.page.goto(`${ann.link.url}/#/nearby`);
-    await ann.finds('Never be shown at home');
+    await ann.finds('Stay hidden at home');
     assert.equal(await ann.remembered(), undefined);
   },
 );
@@ -290,7 +290,7 @@ browserTest(
   async (fixture) => {
     const ann = await visitor(fixture, 'Ann', madrid, { serviceWorkers: 'allow' });
     await stands(ann, madrid);
-    await ann.finds('Another of your devices says where you are.');
+    await ann.finds('Your area is shared from another device.');
     await ann.presses('Until');
     await ann.page.getByRole('menuitem', { name: '30 minutes from now' }).click();
     await ann.finds(/^(30|29) min left/);
@@ -306,18 +306,18 @@ browserTest(
 
     await ann.goesOffline();
     await ann.presses('Hide');
-    await ann.finds('Others can see you until the server is reached.');
+    await ann.finds('You’ll stay visible until you reconnect.');
     ann.link.restore();
-    await ann.finds('You are hidden');
+    await ann.finds('You’re hidden');
     assert.equal(await isShown(ann), false);
 
     await ann.goesOffline();
-    await ann.presses('Show me for 3 hours');
-    await ann.finds('Try again when you have a connection.');
+    await ann.presses('Be visible for 3 hours');
+    await ann.finds('Reconnect and try again.');
     ann.link.restore();
     await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
-    await ann.presses('Shorter or longer');
-    await ann.page.getByRole('menuitem', { name: 'Show me for 1 hour' }).click();
+    await ann.presses('Change duration');
+    await ann.page.getByRole('menuitem', { name: 'Be visible for 1 hour' }).click();
     await ann.finds('never on a map');
     assert.deepEqual(ann.asked('Nearby.Show').slice(2), [{ cell: cellOf(madrid), minutes: 60 }]);
 
@@ -351,15 +351,15 @@ browserTest('nearby: without permission, without a fix and after a refusal the p
   const ann = await visitor(fixture, 'Ann', rome);
   await agrees(ann);
   await ann.context.clearPermissions();
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('This page may not know where you are.');
+  await ann.presses('Be visible for 3 hours');
+  await ann.finds('Location access is blocked.');
   await ann.context.grantPermissions(['geolocation']);
   await ann.context.setGeolocation(null);
-  await ann.presses('Show me for 3 hours');
-  await ann.finds('Your browser cannot find out where you are.');
+  await ann.presses('Be visible for 3 hours');
+  await ann.finds('Couldn’t get your location.');
   await ann.context.setGeolocation(rome);
   for (let i = 0; i < 24; i++) await ann.call('Nearby.Show', { cell: cellOf(rome) });
-  await ann.finds('Another of your devices');
+  await ann.finds('shared from another device');
   await ann.presses('Use this device instead');
   await ann.finds('at most 24 times a day');
 
@@ -390,7 +390,7 @@ browserTest('nearby: a long list comes in pages, and the rule in the privacy set
   await ann.page.getByRole('radio', { name: /^Nobody/ }).check();
   await ann.presses('Done');
   await ann.page.getByRole('link', { name: /^Nearby/ }).click();
-  await ann.finds('Nobody is shown nearby');
+  await ann.finds('No one nearby');
 });
 
 browserTest(
@@ -410,20 +410,20 @@ browserTest(
     await cat.call('Places.Put', { conversation_id: news, latitude: 59.85, longitude: 10.65 });
     const { conversation_id } = await ann.call('Groups.Create', { request_id: 'chess', name: 'Chess in the park' });
     await ann.page.goto(`${ann.link.url}/#/c/${conversation_id}/details`);
-    await ann.finds('Only for a chat that anybody may join');
+    await ann.finds('Only for chats that anyone can join');
     await ann.says(conversation_id, 'the key is under the mat');
     await ann.call('Groups.Change', { conversation_id, join_rule: 'OPEN' });
-    await ann.presses('Place on the map');
-    await ann.finds('Older messages will be hidden from new people');
+    await ann.presses('Map location');
+    await ann.finds('Chat history will be hidden from new members');
     await ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).fill('the park');
-    await ann.presses('Put on the map');
-    await ann.finds('Enter two numbers');
-    await ann.presses('Use my position');
+    await ann.presses('Add to map');
+    await ann.finds('Enter coordinates');
+    await ann.presses('Use my location');
     await until('59.91712, 10.72746', () =>
       ann.page.getByRole('textbox', { name: 'Latitude and longitude' }).inputValue(),
     );
-    await ann.presses('Put on the map');
-    await ann.finds('All adults can find this chat at 59.91712, 10.72746');
+    await ann.presses('Add to map');
+    await ann.finds('Any adult can find this chat at 59.91712, 10.72746');
 
     await bob.context.addInitScript({ path: axe });
     await bob.page.getByRole('link', { name: 'Places' }).click();
@@ -440,12 +440,12 @@ browserTest(
     await bob.finds(warning);
     assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
     await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);
-    await bob.finds('All adults can find this chat at');
-    assert.equal(await bob.page.getByRole('button', { name: 'Place on the map' }).count(), 0);
+    await bob.finds('Any adult can find this chat at');
+    assert.equal(await bob.page.getByRole('button', { name: 'Map location' }).count(), 0);
 
-    await ann.presses('Place on the map');
-    await ann.presses('Take off the map');
-    await until(0, () => bob.page.getByText('All adults can find this chat').count());
+    await ann.presses('Map location');
+    await ann.presses('Remove from map');
+    await until(0, () => bob.page.getByText('Any adult can find this chat').count());
     await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}`);
     await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
     await until(0, () => bob.page.getByText(warning).count());
@@ -478,8 +478,8 @@ browserTest(
     await until(2, () =>
       cat.call('Discovery.Find', { district: latLngToCell(60.39, 5.32, 5) }).then(({ found }) => found?.length, String),
     ); // The page asks once.
-    await bob.presses('Look somewhere else');
-    await bob.page.getByRole('textbox', { name: 'A town, or latitude and longitude' }).fill('bergen');
+    await bob.presses('Change location');
+    await bob.page.getByRole('textbox', { name: 'City or coordinates' }).fill('bergen');
     await bob.page.getByRole('button', { name: 'Bergen Norway' }).click();
     await until(['Rain Walkers', 'Wet walk'], () => listed.locator('b').allInnerTexts());
     await bob.page.getByRole('figure').getByRole('link', { name: 'Wet walk' }).waitFor();
@@ -508,7 +508,7 @@ browserTest(
     await ann.presses('Your interests');
     await ann.page.getByRole('textbox', { name: 'Add interests' }).fill('#tea #Chess; Night  Walks, jazz');
     await ann.presses('Agree and save');
-    const alike = ann.page.getByRole('list', { name: 'Same interests' }).getByRole('button');
+    const alike = ann.page.getByRole('list', { name: 'Shared interests' }).getByRole('button');
     await until(['Cat / Within 5 km / You both like: chess, night walks'], async () =>
       (await alike.allInnerTexts()).map((text) => text.split('\n').slice(-3).join(' / ')),
     );

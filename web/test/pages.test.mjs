@@ -17,13 +17,13 @@ async function publishes(person, text, readers, file) {
   if (file) {
     const [chooser] = await Promise.all([
       person.page.waitForEvent('filechooser'),
-      person.page.getByRole('button', { name: 'Add pictures or films' }).click(),
+      person.page.getByRole('button', { name: 'Add photos or videos' }).click(),
     ]);
     await chooser.setFiles(file);
     await person.page.getByRole('img', { name: file.name }).waitFor();
-  } else await person.page.getByRole('button', { name: 'Write on your page' }).click();
-  await person.page.getByRole('textbox', { name: 'Text of the post' }).fill(text);
-  await person.page.getByRole('combobox', { name: 'Who sees it' }).selectOption(readers);
+  } else await person.page.getByRole('button', { name: 'Post on your page' }).click();
+  await person.page.getByRole('textbox', { name: 'Post text' }).fill(text);
+  await person.page.getByRole('combobox', { name: 'Audience' }).selectOption(readers);
   await person.page.getByRole('button', { name: 'Publish' }).click();
   await post(person, text).waitFor();
 }

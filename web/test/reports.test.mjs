@@ -49,8 +49,8 @@ browserTest(
     await page.getByRole('button', { name: 'Close', exact: true }).click();
 
     const link = cases.filter({ hasText: 'click here' });
-    await link.getByRole('button', { name: 'Hand over' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Hand over' }).click();
+    await link.getByRole('button', { name: 'Escalate' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Escalate' }).click();
     await link.waitFor({ state: 'detached' });
   },
 );
@@ -69,14 +69,14 @@ browserTest(
     await ann.page.evaluate((to) => {
       location.hash = to;
     }, `#/t/${conversation_id}/reports`);
-    const more = ann.page.getByRole('button', { name: 'Show more (2 reports)' });
+    const more = ann.page.getByRole('button', { name: 'Show 2 more reports' });
     await more.focus();
     await fixture.screenshot(ann, 'reports-more');
     await more.click();
     await ann.page.getByRole('article', { name: 'Report about Bob' }).getByText('offer 22').waitFor();
     const focusIsOn = (text) => ann.page.locator('article:focus').getByText(text, { exact: true }).waitFor();
     await focusIsOn('offer 21');
-    await ann.page.locator('article:focus').getByRole('button', { name: 'Let it stay' }).press('Enter');
+    await ann.page.locator('article:focus').getByRole('button', { name: 'Keep content' }).press('Enter');
     await focusIsOn('offer 22');
   },
 );

@@ -153,11 +153,11 @@ browserTest('translate: a post and a comment are translated once, whatever else 
   }, `#/t/${conversation_id}/${seq}`);
   const comment = ann.page.getByRole('article', { name: 'Comment by Bob' });
   const post = ann.page.getByRole('article', { name: 'Post by Bob' }).filter({ has: comment });
-  await button(post, 'What to do with this post').click();
+  await button(post, 'Post options').click();
   await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
   await button(ann.page.getByRole('dialog'), 'Agree').click();
   await post.getByText(phrases[first]).waitFor();
-  await button(comment, 'What to do with this comment').click();
+  await button(comment, 'Comment options').click();
   await ann.page.getByRole('menuitem', { name: 'Translate' }).click();
   await comment.getByText(phrases[second]).waitFor();
   await fixture.screenshot(ann, 'translate-post');

@@ -27,7 +27,7 @@ const visits = (person, part) =>
 /** chooses does something with a post or a comment, by its menu. */
 async function chooses(person, what, action) {
   await what
-    .getByRole('button', { name: /^What to do with this/ })
+    .getByRole('button', { name: /^(Post|Comment) options/ })
     .first()
     .click();
   await person.page.getByRole('menuitem', { name: action }).click();
@@ -74,10 +74,10 @@ browserTest(
       });
     const photos = await Promise.all(['cove', 'bay', 'dusk', 'dawn'].map((art) => sampleImage(art, 900, 600)));
     await ann.page.getByRole('link', { name: 'Tribes' }).click();
-    await ann.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+    await ann.page.getByRole('heading', { name: 'Find your community' }).waitFor();
     await fixture.screenshot(ann, 'tribes-none');
-    await button(ann, 'Found a tribe').last().click();
-    await gives(ann, button(ann, 'Add a cover'), photos[3]);
+    await button(ann, 'Create a tribe').last().click();
+    await gives(ann, button(ann, 'Add cover'), photos[3]);
     await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
     await sheet(ann)
       .getByRole('textbox', { name: 'What it is about' })
@@ -89,29 +89,29 @@ browserTest(
     await sheet(ann)
       .getByRole('radio', { name: /^Public/ })
       .check();
-    await sheet(ann).getByRole('combobox', { name: 'Joining' }).selectOption('By request');
-    await sheet(ann).getByLabel('A question').fill('Can you swim?');
-    await sheet(ann).getByRole('switch', { name: 'Home area' }).click();
+    await sheet(ann).getByRole('combobox', { name: 'How to join' }).selectOption('Approval required');
+    await sheet(ann).getByLabel('Membership question').fill('Can you swim?');
+    await sheet(ann).getByRole('switch', { name: 'Location' }).click();
     await fixture.screenshot(ann, 'tribes-found');
     await button(ann, 'Create').click();
     await ann.page.getByRole('heading', { name: 'No posts yet' }).waitFor();
-    await button(ann, 'Show its home area').click();
-    await ann.page.getByText(/At home around 22\.\d\d, 114\.\d\d/).waitFor();
+    await button(ann, 'Show location').click();
+    await ann.page.getByText(/Based near 22\.\d\d, 114\.\d\d/).waitFor();
     const link = new URL(ann.page.url()).hash;
     const conversation_id = Number(link.split('/')[2]);
 
-    await gives(ann, button(ann, 'Add pictures or films'), photos.slice(0, 3));
+    await gives(ann, button(ann, 'Add photos or videos'), photos.slice(0, 3));
     await sheet(ann)
       .getByRole('textbox')
       .fill(
         'Nineteen of us went round Sharp Island this morning, and nobody got wet who didn’t want to. The #caves on the east side are open again, but only below half tide.',
       );
-    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Everyone');
-    await sheet(ann).getByText('also outside the tribe').waitFor();
+    await sheet(ann).getByRole('combobox', { name: 'Audience' }).selectOption('Everyone');
+    await sheet(ann).getByText('even non-members').waitFor();
     await sheet(ann).getByRole('img', { name: 'dusk.jpg' }).waitFor();
     await fixture.screenshot(ann, 'tribes-write');
     await button(ann, 'Publish').click();
-    await post(ann, 'Nineteen').getByText('visible on the open web').waitFor();
+    await post(ann, 'Nineteen').getByText('public on the web').waitFor();
 
     for (const [p, answer] of [
       [bob, 'Like a fish'],
@@ -120,11 +120,11 @@ browserTest(
       await goes(p, link);
       await until(3, () => post(p, 'Nineteen').getByRole('button', { name: 'Photo' }).count());
       if (p === bob) await fixture.screenshot(bob, 'tribes-stranger');
-      await button(p, 'Ask to join').click();
+      await button(p, 'Request to join').click();
       await sheet(p).getByText('Can you swim?').waitFor();
       await sheet(p).getByRole('textbox').fill(answer);
       await button(p, 'Send').click();
-      await p.page.getByText('You have asked to join').waitFor();
+      await p.page.getByText('Join request sent').waitFor();
     }
     await visits(ann, 'Members');
     await button(ann, /^Requests/).click();
@@ -175,17 +175,17 @@ browserTest(
     const report = ann.page.getByRole('article', { name: 'Report about Bob' });
     await report.getByText('This is the third time').waitFor();
     await fixture.screenshot(ann, 'tribes-reports');
-    await button(report, 'Ban the author').click();
+    await button(report, 'Ban author').click();
     await sheet(ann)
       .getByRole('button', { name: /^(Remove|Ban)/ })
       .click();
-    await bob.page.getByRole('heading', { name: 'This post is not for you' }).waitFor();
-    await button(report, 'Remove it').click();
+    await bob.page.getByRole('heading', { name: 'This post isn’t available' }).waitFor();
+    await button(report, 'Remove content').click();
     await sheet(ann).getByRole('textbox').fill('Rule 2: be kind');
     await button(ann, 'Remove').click();
     await gone(comment(cat, 'stay on the beach'));
-    await bob.page.getByRole('link', { name: 'Back to the posts' }).click();
-    await bob.page.getByText('A moderator has banned you').waitFor();
+    await bob.page.getByRole('link', { name: 'Back to posts' }).click();
+    await bob.page.getByText('You’ve been banned').waitFor();
     assert.equal(await post(bob, 'Nineteen').count(), 0, 'who is banned still reads a post');
     await fixture.screenshot(bob, 'tribes-banned');
     await goes(bob, '#/t/activity');
@@ -199,11 +199,11 @@ browserTest(
     await until(['PERSON'], async () =>
       (await ann.call('Reports.List', { conversation_id })).cases?.map((c) => c.about.kind),
     );
-    await visits(ann, 'Joined and left');
-    await ann.page.getByText('Was banned · Ann').waitFor();
+    await visits(ann, 'Member history');
+    await ann.page.getByText('Banned · Ann').waitFor();
     await fixture.screenshot(ann, 'tribes-records');
 
-    await cat.page.getByRole('link', { name: 'Back to the posts' }).click();
+    await cat.page.getByRole('link', { name: 'Back to posts' }).click();
     await visits(ann, 'Posts');
     await button(ann, 'New poll').click();
     for (const [name, text] of [
@@ -225,16 +225,16 @@ browserTest(
     await post(cat, 'Nineteen').waitFor();
 
     await visits(ann, 'Settings');
-    await button(ann, 'Dissolve tribe').click();
-    await button(sheet(ann), 'Dissolve tribe').click();
-    await cat.page.getByText('This tribe was dissolved').waitFor();
+    await button(ann, 'Delete tribe').click();
+    await button(sheet(ann), 'Delete tribe').click();
+    await cat.page.getByText('This tribe was deleted').waitFor();
     await fixture.screenshot(ann, 'tribes-settings');
     await button(ann, 'Restore').click();
-    await gone(cat.page.getByText('This tribe was dissolved'));
+    await gone(cat.page.getByText('This tribe was deleted'));
     await button(cat, 'Joined').click();
     await cat.page.getByRole('menuitem', { name: 'Leave tribe' }).click();
     await button(cat, 'Leave tribe').click();
-    await cat.page.getByRole('heading', { name: 'Gather your people' }).waitFor();
+    await cat.page.getByRole('heading', { name: 'Find your community' }).waitFor();
   },
 );
 
@@ -245,22 +245,22 @@ browserTest(
     const conversation_id = await fixture.tribe({ name: 'Film Club 35', visibility: 'PUBLIC' }, ann, bob, cat);
     const talk = await fixture.direct(ann, bob);
     await goes(ann, `#/t/${conversation_id}`);
-    await button(ann, 'Write to the tribe').click();
+    await button(ann, 'Write a post').click();
     await sheet(ann).getByRole('textbox').pressSequentially('A surprise for @Ca');
     await sheet(ann).getByRole('option', { name: 'Cat' }).click();
-    await button(ann, 'Add a link').click();
+    await button(ann, 'Add link').click();
     await sheet(ann).getByRole('textbox', { name: 'Link' }).fill('films.example/stalker');
-    await sheet(ann).getByRole('combobox', { name: 'Who sees it' }).selectOption('Chosen people');
+    await sheet(ann).getByRole('combobox', { name: 'Audience' }).selectOption('Specific people');
     await button(sheet(ann), 'Bob').click();
     await fixture.screenshot(ann, 'tribes-chosen');
     await ann.page.reload(); // What was begun is still there, and for the same people.
-    await button(ann, 'Write to the tribe').click();
+    await button(ann, 'Write a post').click();
     await ann.goesOffline();
     await button(ann, 'Publish').click();
     await ann.page.getByRole('article', { name: 'sending' }).waitFor();
     await ann.page.reload();
     ann.link.restore();
-    await post(ann, 'A surprise').getByText('visible to chosen people').waitFor();
+    await post(ann, 'A surprise').getByText('visible to specific people').waitFor();
     const readBy = async (p) => (await p.call('Posts.List', { conversation_id })).posts?.length ?? 0;
     assert.deepEqual(await Promise.all([ann, bob, cat].map(readBy)), [1, 1, 0]);
 
@@ -273,21 +273,21 @@ browserTest(
     await fixture.screenshot(bob, 'tribes-shared');
     await bob.log.getByRole('link', { name: 'A surprise' }).click();
     await post(bob, 'A surprise').getByRole('link', { name: 'films.example' }).waitFor();
-    await button(bob, 'Favourite').click();
+    await button(bob, 'Favorite').click();
     await goes(bob, '#/t/favourites');
     await post(bob, 'A surprise').getByRole('link', { name: 'Film Club 35' }).waitFor();
     await fixture.screenshot(bob, 'tribes-favourites');
-    await chooses(ann, post(ann, 'A surprise'), 'Change who sees it');
+    await chooses(ann, post(ann, 'A surprise'), 'Edit audience');
     await sheet(ann).getByRole('combobox').selectOption('Only you');
     await button(ann, 'Save').click();
     await gone(post(bob, 'A surprise'));
     await goes(bob, `#/c/${talk}`);
-    await bob.log.getByText('This post is not for you').waitFor();
+    await bob.log.getByText('This post isn’t available').waitFor();
     await goes(bob, '#/t/seen');
-    await button(bob, 'Delete this record').first().waitFor();
+    await button(bob, 'Remove from history').first().waitFor();
     await fixture.screenshot(bob, 'tribes-seen');
-    await bob.page.getByRole('switch', { name: 'Keep a record' }).uncheck();
-    await button(bob, 'Delete all records').click();
+    await bob.page.getByRole('switch', { name: 'Save viewing history' }).uncheck();
+    await button(bob, 'Clear history').click();
     await button(bob, 'Delete').click();
     await until({ paused: true }, () => bob.call('Browsing.List', {}));
 
@@ -303,7 +303,7 @@ browserTest(
     await bob.page.getByRole('link', { name: /^Tribes\s+unread/ }).waitFor();
     await bob.page.setViewportSize(phone.viewport);
     await goes(bob, `#/t/${conversation_id}`);
-    await button(post(bob, 'Film 24.'), 'Read on').click();
+    await button(post(bob, 'Film 24.'), 'Read more').click();
     await fits(bob);
     await post(bob, 'Film 6.').scrollIntoViewIfNeeded();
     await opens(bob, 'Film 1.');
@@ -378,7 +378,7 @@ browserTest(
     await goes(ann, '#/t/activity');
     await ann.page.getByRole('link', { name: 'You were mentioned' }).click();
     await focused(comment(ann, 'at noon?'));
-    await ann.page.getByText('Anybody on this server can read your comment').waitFor();
+    await ann.page.getByText('Anyone on this server can see your comment').waitFor();
     await fixture.screenshot(ann, 'tribes-comment');
     await chooses(ann, comment(ann, 'at noon?'), 'Remind me');
     await button(sheet(ann), 'Remind').click();
@@ -417,7 +417,7 @@ browserTest('a visitor reads a public poll, and a hidden tribe is in no list', a
 
   await button(bob, 'Join').click();
   await post(bob, 'When?').getByRole('button', { name: 'Monday', disabled: false }).waitFor();
-  await button(bob, 'Favourite').click();
+  await button(bob, 'Favorite').click();
   await ann.says(conversation_id, '', {
     content: { text: { text: '@Bob', entities: [{ type: 'mention', length: 4, value: bob.id }] } },
   });
@@ -425,12 +425,12 @@ browserTest('a visitor reads a public poll, and a hidden tribe is in no list', a
   await until(1, async () => (await bob.call('Notices.List', {})).notices?.length);
   await marked.waitFor();
   await visits(bob, 'Settings');
-  await bob.page.getByRole('switch', { name: 'Hide it from my lists' }).check();
+  await bob.page.getByRole('switch', { name: 'Hide from my lists' }).check();
   await fixture.screenshot(bob, 'tribes-hide');
   await gone(marked);
   for (const [list, nothing] of [
-    ['activity', 'Nothing new'],
-    ['favourites', 'No favourites yet'],
+    ['activity', 'No activity yet'],
+    ['favourites', 'No favorites yet'],
   ]) {
     await goes(bob, `#/t/${list}`);
     await bob.page.getByRole('heading', { name: nothing }).waitFor();

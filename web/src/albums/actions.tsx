@@ -1,4 +1,4 @@
-// Making an album, filling it, and what can be done about one image.
+// Album actions: creating and editing an album, uploading photos, and the per-photo buttons in the viewer.
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -22,7 +22,7 @@ import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';
 import { strings } from './strings.ts';
 
-/** What the server takes. */
+/** These match the server's limits. */
 const [longestTitle, longestCaption, mostItems] = [100, 300, 500];
 
 interface AlbumFields {
@@ -119,7 +119,10 @@ export const change = ({ conversation_id, seq, title = '', shared = false }: Alb
     />
   ));
 
-/** add sends each file by itself, so that one which is refused takes no other with it. Who adds to the album of somebody else has not chosen its readers, and is told first. */
+/**
+ * add uploads each file in its own request, so one rejected file doesn't fail the rest. If the album is
+ * public (`open`) and belongs to another user, add first warns the uploader who will see the files.
+ */
 export async function add({ conversation_id, seq, items = 0, by, on_web }: Album, files: File[], open: boolean) {
   if (items + files.length > mostItems) return void (lastError.value = strings.full(mostItems));
   const send = async () => {
@@ -138,7 +141,7 @@ export async function add({ conversation_id, seq, items = 0, by, on_web }: Album
   else await send();
 }
 
-/** agree is `confirm` for what destroys nothing. */
+/** agree shows a confirmation dialog like `confirm`, but styled for a non-destructive action. */
 const agree = (title: string, says: string, action: string, act: () => void) =>
   openSheet(() => (
     <Sheet title={title}>

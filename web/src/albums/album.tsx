@@ -1,4 +1,4 @@
-// An album in its post: a few images in a list of posts, and all of them when the post is open.
+// Renders an album post: a short preview in post lists, and the full grid when the post is open.
 
 import { call } from '../api/socket.ts';
 import type { AlbumItemView, OwnRemovalRequest, PostItem } from '../api/types.gen.ts';
@@ -133,7 +133,10 @@ function FullAlbum({ album }: { album: Album }) {
   );
 }
 
-/** RemovalRequests are the images of which somebody wants to be rid, for those who decide. */
+/**
+ * RemovalRequests lists the photos with pending removal requests, so the uploader or a moderator can
+ * remove or keep each one.
+ */
 function RemovalRequests({ album }: { album: Album }) {
   const { conversation_id, seq } = album;
   const answer =
@@ -176,7 +179,7 @@ function RemovalStatus({ removal: { state = 'WAITING', hidden, at } }: { removal
   );
 }
 
-/** Uploads says how many of the person's images are on their way. */
+/** Uploads shows the progress of the user's pending uploads to the album. */
 function Uploads({ album }: { album: Album }) {
   const all = pending('Albums.Add', album.conversation_id).filter((s) => s.request.seq === album.seq);
   if (!all.length) return null;

@@ -1,4 +1,5 @@
-// What the screens of albums share. Like posts, albums are asked for and never kept on the device.
+// Helpers shared by the album screens. Like posts, albums are fetched on demand and never stored on the
+// device.
 
 import type { AlbumItemView, AlbumView } from '../api/types.gen.ts';
 import type { Slide } from '../files/slides.ts';
@@ -9,21 +10,27 @@ import { affectsVisibility } from '../tribes/queries.ts';
 import './albums.css';
 import { strings } from './strings.ts';
 
-/** An Album knows where it stands. */
+/** Album is an AlbumView plus the conversation and seq of its post. */
 export interface Album extends AlbumView {
   conversation_id: number;
   seq: number;
   page_of?: string;
 }
 
-/** affectsAlbum says whether an event may change an album or, without a seq, the albums of a conversation. */
+/**
+ * affectsAlbum returns a predicate for events that may change the album at `seq`, or any album in the
+ * conversation if `seq` is omitted.
+ */
 export const affectsAlbum = (conversation: number, seq?: number) => (event: SyncEvent) =>
   affectsVisibility(event, conversation) ||
   (event.conversation === conversation &&
     ['AlbumChanged', 'MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type) &&
     (!seq || (event as { body: { seq?: number } }).body.seq === seq));
 
-/** slideOf lets an item stand in for a message: its files are fetched with the seq of its album. */
+/**
+ * slideOf wraps an album item in a synthetic message for the media viewer. The message carries the album's
+ * seq, which is needed to download the item's files.
+ */
 export function slideOf(seq: number, { id = 0, item = {}, caption, by, at = 0 }: AlbumItemView): Slide {
   return {
     index: id,
@@ -34,7 +41,7 @@ export function slideOf(seq: number, { id = 0, item = {}, caption, by, at = 0 }:
 
 export const loadActions = () => import('./actions.tsx');
 
-/** Thumbnail opens the viewer at an item. */
+/** Thumbnail renders an album item as a tile that opens the media viewer. */
 export const Thumbnail = ({ album, of }: { album: Album; of: AlbumItemView }) => (
   <Tile
     {...slideOf(album.seq, of)}

@@ -1,4 +1,5 @@
-// Lists of albums: all of a tribe, the latest images beside its posts, and those that belong to a meetup.
+// Album lists: a tribe's Albums tab, the latest photos in its sidebar, and the albums attached to a
+// meetup.
 
 import { call } from '../api/socket.ts';
 import type { ListAlbumsRequest, PostItem } from '../api/types.gen.ts';
@@ -13,7 +14,10 @@ import { textOf } from '../tribes/post.tsx';
 import { loadActions, itemCountLabel, Thumbnail, affectsAlbum, type Album } from './common.tsx';
 import { strings } from './strings.ts';
 
-/** In a long log a page can be empty. So many are asked for at once: more for the albums of a meetup, which have no button for that. */
+/**
+ * Albums.List can return empty pages while it scans a long log. These limit how many pages nextAlbums
+ * fetches in a row. The limit is higher for a meetup's albums, which have no "Show more" button.
+ */
 const [emptyPages, emptyPagesAbout] = [4, 25];
 
 async function nextAlbums(which: ListAlbumsRequest) {
@@ -23,7 +27,10 @@ async function nextAlbums(which: ListAlbumsRequest) {
   return page;
 }
 
-/** useAlbums does not follow the images of a large tribe, where thousands would ask at each new one. */
+/**
+ * useAlbums lists a conversation's albums. It ignores AlbumChanged in large tribes, where each new photo
+ * would make thousands of clients refetch.
+ */
 function useAlbums(conversation_id: number, which?: Partial<ListAlbumsRequest>) {
   return usePagedQuery(
     (cursor) => nextAlbums({ conversation_id, cursor, ...which }),
@@ -98,7 +105,7 @@ function AlbumCard({ album }: { album: Album }) {
   );
 }
 
-/** Two rows of three stand beside the posts. */
+/** The number of photos in the sidebar: two rows of three. */
 const beside = 6;
 
 export function LatestImages({ conversation }: { conversation: number }) {

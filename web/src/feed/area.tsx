@@ -1,4 +1,5 @@
-// Where the person looks, for as long as this page is open. The browser's point, or the town that they have chosen, stays here: only its district is told.
+// The location filter for discovery and recommendations. It is kept in memory only. The server receives
+// the district, never the coordinates or the selected town.
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
@@ -8,14 +9,17 @@ import { t } from '../i18n/all.ts';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import { strings } from './strings.ts';
 
-/** searchArea has a `name` if the person has chosen the place. Otherwise it is where they are. */
+/**
+ * searchArea is the district to search in. `name` is set if the user picked a place, and unset for their
+ * current location.
+ */
 export const searchArea = signal<{ district?: string; name?: string }>({});
 effect(() => {
   void me.value;
   searchArea.value = {};
 });
 
-/** chooseDistrict asks for a town or a point. */
+/** chooseDistrict opens the place picker and calls `take` with the selected place's district and name. */
 export const chooseDistrict = (take: (district: string, name: string) => void) =>
   void import('../towns/picker.tsx').then((m) =>
     m.choosePlace((place) => {
@@ -38,7 +42,7 @@ export function AreaFilter() {
     if (mine || locating.value) return void ([searchArea.value, locating.value] = [{}, false]);
     locating.value = true;
     const found = await import('../tribes/home-area.ts').then((m) => m.district()).catch(() => '');
-    if (!locating.value) return; // They have turned it off, or chosen a place, meanwhile.
+    if (!locating.value) return; // The user canceled or picked a place while we were locating.
     locating.value = false;
     if (found) searchArea.value = { district: found };
     else lastError.value = ofTribes.noFix;

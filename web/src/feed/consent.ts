@@ -1,16 +1,20 @@
-// What adults can choose here: to be found, and to get recommendations.
+// The two discovery consents that adults can give: listing their page in search, and receiving
+// recommendations.
 
 import { consents } from '../legal/consents.tsx';
 
-/** version is that of the consents for which the words were written. */
+/** The consent version that the on-screen text describes. */
 const version = 1;
 
-/** consentSetting is a consent. Until the server has said whether it is given, `on` is undefined. */
+/**
+ * consentSetting returns the state and setter for a consent switch. `on` is undefined until the consents
+ * have loaded.
+ */
 export function consentSetting(purpose: 'listed_page' | 'recommendations') {
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (
       on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
-    ).catch(() => {}); // The page shows the server's sentence.
+    ).catch(() => {}); // The outbox shows the error in a toast.
   return { on: known && Boolean(known.given), set };
 }

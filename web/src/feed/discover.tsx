@@ -1,4 +1,4 @@
-// Looking for what is open to strangers: by words, by a tag and by area.
+// The Discover screen: searches public tribes, meetups, channels and pages by keyword, tag and location.
 
 import { effect, signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -20,14 +20,14 @@ import { strings } from './strings.ts';
 
 type Kind = keyof typeof strings.kinds;
 
-/** These stay while the page is open, so that the way back from a result leads to the same list. */
+/** The query and filter are module state, so going back from a result restores the same search. */
 const [typed, chosen] = [signal(''), signal<Kind | undefined>(undefined)];
 effect(() => {
   void me.value;
   [typed.value, chosen.value] = ['', undefined];
 });
 
-/** A search begins so many ms after the last key: the server allows only 30 a minute. */
+/** The search debounce delay, in ms. The server allows only 30 searches per minute. */
 const pause = 450;
 
 export function Discover({ tag }: { tag?: string }) {

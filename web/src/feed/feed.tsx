@@ -1,4 +1,4 @@
-// The posts of all tribes and pages that the person is in, the latest first, and nothing else. One of them can be open above the others.
+// The feed: posts from the user's tribes and followed pages, newest first. An open post overlays the list.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -24,10 +24,13 @@ import { strings } from './strings.ts';
 const feeds = (d?: Dialog) =>
   (d?.info?.type === 'TRIBE' || d?.info?.type === 'PAGE') && !isMuted(d) && !d.settings?.hidden;
 
-/** Feed is the first screen of the tab. `first`: the person has not asked for it by name, so a phone shows it only if they have tribes. */
+/**
+ * Feed is the default screen of the Tribes tab. `first` is set when the URL names no screen. In that case,
+ * phones show the feed only if the user has joined a tribe.
+ */
 export function Feed({ conversation = 0, seq, first }: { conversation?: number; seq?: number; first?: boolean }) {
   const rights = useRef(new Map<number, Rights>()).current;
-  const listed = useRef(dialogs.value); // As they were when the first page was asked for.
+  const listed = useRef(dialogs.value); // A snapshot of the dialogs from when the first page was requested.
   const { list, again, more } = usePagedQuery(
     async (cursor) => {
       const before = dialogs.value;
@@ -59,10 +62,11 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
       requestAnimationFrame(() => {
         fresh.value = [];
         scroll.current?.scrollTo({ top: 0 });
-        scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // The button has gone.
+        scroll.current?.querySelector<HTMLElement>('.posted .author > button')?.focus({ preventScroll: true }); // Restore focus, because the clicked button was removed.
       }),
     );
-  // The latest post of a place clears its badge, as a look at the place does. Events after it may be posts that are not for the person.
+  // Viewing the newest post of a tribe or page clears its unread badge. Mark it seen up to the head of the
+  // log, because later events may be posts that the user can't see.
   const looked = ({ conversation_id: id = 0, seq: n = 0 }: PostItem) => {
     if (posts.find((p) => p.conversation_id === id)?.seq === n)
       markSeen(id, Math.max(n, listed.current.get(id)?.state?.head ?? 0));
@@ -128,7 +132,10 @@ export function Feed({ conversation = 0, seq, first }: { conversation?: number; 
   );
 }
 
-/** useFresh has the posts that have come since the list was loaded. They wait for a tap, as in a tribe. */
+/**
+ * useFresh returns the keys of posts published since the feed loaded. They are shown when the user taps
+ * "New posts".
+ */
 function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   const keys = useSignal<readonly string[]>([]);
   useNewPosts(
@@ -142,7 +149,7 @@ function useFresh(posts: readonly PostItem[], again: () => Promise<void>) {
   return keys;
 }
 
-/** TribeShortcuts lead to the person's tribes on a phone. */
+/** TribeShortcuts is the row of links to the user's tribes that phones show above the feed. */
 const TribeShortcuts = () =>
   tribes.value.length ? (
     <nav class="faces-row" aria-label={ofTribes.yourTribes}>

@@ -1,4 +1,4 @@
-// What the feed, discovery and recommendations share.
+// The header shared by the feed, discovery and recommendations.
 
 import { Icon } from '../ui/icons.tsx';
 import { toTribe } from '../route.ts';
@@ -8,7 +8,10 @@ import { offeredStreams, type Stream } from '../tribes/tribes.tsx';
 import { strings as ofTribes } from '../tribes/strings.ts';
 import './feed.css';
 
-/** FeedHeader names a screen. On a phone, where nothing stands beside it, it leads to the other two and to the person's tribes. */
+/**
+ * FeedHeader shows the screen's title. Phones have no sidebar, so there it shows tabs for the three
+ * screens and a link to the user's tribes.
+ */
 export const FeedHeader = ({ at }: { at: Stream }) => (
   <header class="bar streams">
     <h1 class="who grow">

@@ -1,4 +1,4 @@
-// Whether strangers find the person's page, and by which tags and district.
+// Settings for listing the user's page in search, including its tags and district.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -14,7 +14,7 @@ import { consentSetting } from './consent.ts';
 import { chooseDistrict } from './area.tsx';
 import { strings } from './strings.ts';
 
-/** What the server takes: ten tags of 30 characters. */
+/** Enough characters for the server's limit of 10 tags of 30 characters, plus separators. */
 const longestTags = 320;
 
 export function Listing() {
@@ -27,7 +27,11 @@ export function Listing() {
   );
 }
 
-/** ListingFields saves each change at once. It reads first, because another device, or the change before, may have set the other half. */
+/**
+ * ListingFields edits the page's tags and district, and saves each change immediately. Discovery.SetPage
+ * replaces both fields, so each save first fetches the current values to avoid overwriting a recent
+ * change.
+ */
 function ListingFields() {
   const [{ value: own }, again] = useQuery(
     () => call('Discovery.GetPage', {}),

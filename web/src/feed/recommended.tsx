@@ -1,4 +1,5 @@
-// Recommendations, for whoever has chosen them. Each says why it is here. They are never among the posts of the feed.
+// The opt-in recommendations screen. Each item shows why it was recommended. Recommendations never appear
+// in the feed.
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -68,7 +69,7 @@ export function Recommended() {
 }
 
 function List() {
-  // The consent may still be on its way when this is first asked.
+  // Refetch on ConsentGiven, because the first request can reach the server before the consent does.
   const [{ value: all }] = useQuery(
     async () => (await call('Discovery.Recommend', { district: searchArea.value.district })).recommended ?? [],
     (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type),

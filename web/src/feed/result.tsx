@@ -1,4 +1,4 @@
-// Something that was found or is recommended, as a stranger sees it.
+// Renders a search result or recommendation from its public information.
 
 import type { DiscoveryItem } from '../api/types.gen.ts';
 import { MeetupRow } from '../meetups/row.tsx';

@@ -1,4 +1,5 @@
-// While the person shares a live location, each screen of each of their devices says so, and can stop it.
+// The banner with a Stop button that appears on every screen, on all of the user's devices, while they
+// share a live location.
 
 import { signal } from '@preact/signals';
 import type { OwnLiveResponseItem as Item } from '../api/types.gen.ts';
@@ -72,7 +73,10 @@ function ShareRow({ item }: { item: Item }) {
   );
 }
 
-/** nameable returns a chat, unless it is hidden: the strip is on each screen, also when somebody else looks at it. */
+/**
+ * nameable returns the conversation's dialog, or undefined if the chat is hidden. The banner is always on
+ * screen, so it must not reveal a hidden chat to a bystander.
+ */
 function nameable(conversation: number) {
   const chat = dialog(conversation);
   return chat?.settings?.hidden ? undefined : chat;
@@ -80,7 +84,10 @@ function nameable(conversation: number) {
 
 const openRule = async () => openSheet((await import('../people/privacy.tsx')).ruleSheet('SEE_LIVE'));
 
-/** came is the last one who has come near. It is shown until the person closes it, or that live location ends. */
+/**
+ * came is the latest proximity alert. It is shown until the user dismisses it or either live location
+ * ends.
+ */
 const came = signal<{ conversation: number; seqs: number[]; metres: number; at: number } | undefined>(undefined);
 
 onEvent((event) => {
@@ -93,7 +100,10 @@ onEvent((event) => {
     };
 });
 
-/** Alert names somebody of a hidden chat only `inside` that chat. */
+/**
+ * Alert shows the latest proximity alert. For a hidden chat, it names the other user only when rendered
+ * `inside` that chat.
+ */
 export function Alert({ inside }: { inside?: number }) {
   const near = came.value;
   const both = near ? shares(near.conversation).value.list.filter((s) => near.seqs.includes(s.seq)) : [];

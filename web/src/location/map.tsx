@@ -1,5 +1,5 @@
-// People who share a live location, in their true distances, with north at the top. There are no streets: tiles would
-// tell somebody else where everybody is.
+// Draws live locations to scale, north up. There is no base map, because tile requests would leak users'
+// locations to the tile provider.
 
 import { useRef } from 'preact/hooks';
 import { PersonAvatar } from '../ui/avatar.tsx';
@@ -7,7 +7,10 @@ import { offset } from '../ui/geo.ts';
 import { ScaleBar, useSize } from '../ui/map.tsx';
 import { isStale, type Share } from './shares.ts';
 
-/** The map shows at least so many m, and keeps so many px free for faces. The scale changes in steps, so that it mostly stands still. */
+/**
+ * `least` is the map's minimum span in meters, and `margin` is the space reserved for avatars in px. The
+ * span grows in powers of two, so the map rarely rescales.
+ */
 const view = { least: 100, margin: 64 };
 
 export function LiveMap({ list, label }: { list: readonly Share[]; label: string }) {

@@ -1,4 +1,4 @@
-// A location and a live location in a chat, and everybody who shares one there.
+// Renders location and live location messages, and the sheet that lists all live locations in a chat.
 
 import type { Content, LivePoint } from '../api/types.gen.ts';
 import { connected } from '../api/socket.ts';
@@ -41,7 +41,10 @@ export function LocationMessage({
   );
 }
 
-/** MapLink leads to another site, which gets the point: so it says which one, and nothing is loaded before a press. */
+/**
+ * MapLink shows a point's coordinates and links to it on OpenStreetMap. Opening the link reveals the point
+ * to a third party, so the label names the site and nothing is preloaded.
+ */
 const MapLink = ({ point }: { point: LivePoint }) => (
   <>
     <span class="small soft">
@@ -111,7 +114,7 @@ function LiveLocation({ conversation, seq }: { conversation: number; seq: number
   );
 }
 
-/** nearChoices are the distances for an alert, in m. */
+/** nearChoices are the radius options for a proximity alert, in meters. */
 const nearChoices = [100, 500, 1000, 5000];
 
 function AllShares({ conversation }: { conversation: number }) {

@@ -1,15 +1,19 @@
-// Points: when one is worth sending, and how it is written.
+// Throttling and formatting of location updates.
 
 import type { LivePoint } from '../api/types.gen.ts';
 import { distanceMetres } from '../ui/geo.ts';
 
-/** SentPoint is what a device has sent last, and when, in Unix milliseconds. */
+/** SentPoint is a location update and the time it was sent, in Unix milliseconds. */
 export interface SentPoint {
   point: LivePoint;
   at: number;
 }
 
-/** A point is sent after `soonest` ms if it is `apart` m from the last, and else after `latest`. The server drops one within `pace`. */
+/**
+ * sendPolicy throttles location updates. An update is due after `soonest` ms if the user has moved at
+ * least `apart` meters, and after `latest` ms otherwise. The server drops updates that are less than
+ * `pace` ms apart.
+ */
 export const sendPolicy = { pace: 5500, soonest: 10_000, apart: 10, latest: 60_000 };
 
 export function isDue(last: SentPoint | undefined, next: SentPoint): boolean {
@@ -20,15 +24,21 @@ export function isDue(last: SentPoint | undefined, next: SentPoint): boolean {
   );
 }
 
-/** formatPoint is a point as map apps read it. Five digits are a metre. */
+/**
+ * formatPoint returns "latitude, longitude", the format that map apps accept. Five decimal places are
+ * accurate to about a meter.
+ */
 export const formatPoint = ({ latitude = 0, longitude = 0 }: LivePoint) =>
   `${latitude.toFixed(5)}, ${longitude.toFixed(5)}`;
 
-/** A point that is off by at most `metres` counts as exact, and a map shows it at `zoom`. */
+/** A point that is accurate to within `metres` is treated as exact, and opens at map zoom level `zoom`. */
 const exact = { metres: 50, zoom: 17 };
 
 export const isRough = ({ accuracy_m = 0 }: LivePoint) => accuracy_m > exact.metres;
 
-/** zoomFor is a step further out for each doubling of what a point may be off. */
+/**
+ * zoomFor returns the map zoom level for a point. It zooms out one level each time the accuracy radius
+ * doubles.
+ */
 export const zoomFor = ({ accuracy_m = 0 }: LivePoint) =>
   Math.max(0, exact.zoom - Math.floor(Math.log2(Math.max(1, accuracy_m / exact.metres))));

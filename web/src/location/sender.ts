@@ -1,5 +1,5 @@
-// Says where the person is, for the live locations that this device has begun. A point is sent once and never waits
-// in the outbox: late, it would say where they were.
+// Sends updates for the live locations started on this device. Updates bypass the outbox and are never
+// retried, because a delayed update would report a stale location.
 
 import { computed, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
@@ -11,10 +11,16 @@ import { removeShare, shares } from './shares.ts';
 
 export type Failure = 'denied' | 'noFix' | 'noService' | 'rough';
 
-/** A fix may take `patience` ms and be `age` ms old. The server takes none that is rougher than so many m. */
+/**
+ * Geolocation options: the timeout and maximum cache age in ms, and the largest accuracy radius that the
+ * server accepts, in meters.
+ */
 const fixes = { timeout: 20_000, age: 5000, roughest: 1500 };
 
-/** locate throws a Failure. Each point is a new fix: a browser gives none to a tab in the background, and an old one would lie. */
+/**
+ * locate returns the current location, or rejects with a Failure. It requests a new fix on every call:
+ * browsers stop updating background tabs, so a remembered fix could be stale.
+ */
 export const locate = () =>
   new Promise<LivePoint>((resolve, reject) => {
     if (!isSecureContext || !navigator.geolocation) return reject('noService');
@@ -33,28 +39,37 @@ export const locate = () =>
     );
   });
 
-/** locationError is why no point is sent. */
+/** locationError is the reason that location updates are currently failing, if any. */
 export const locationError = signal<Failure | undefined>(undefined);
 
-/** stop uses the outbox. From the press on no point is sent, also if the server cannot be reached. */
+/**
+ * stop ends a live location through the outbox. Updates stop immediately, even if the server is
+ * unreachable.
+ */
 export const stop = (conversation: number, seq: number) =>
   void enqueue('Live.Stop', { conversation_id: conversation, seq }).then(
     () => removeShare(conversation, seq),
     () => {},
-  ); // The page shows a refusal.
+  ); // The outbox shows the error in a toast.
 export const stopping = (conversation: number, seq: number) =>
   pending('Live.Stop', conversation).some((s) => s.request.seq === seq);
 
 const shareOf = (item: Item) => shares(item.conversation_id!).value.list.find((s) => s.seq === item.seq);
 
-/** reported needs the word of the chat, too: what this device has kept may have been stopped from another one. */
+/**
+ * reported lists the live locations that this device should update. Each must also appear in its chat's
+ * list, because a locally cached share may have been stopped from another device.
+ */
 const reported = computed(() =>
   (connected.value && !outbox.value.some(isProtective) ? (ownShares.value.live ?? []) : []).filter(
     (i) => i.here && shareOf(i) && !stopping(i.conversation_id!, i.seq!),
   ),
 );
 
-/** chosen has the distances for an alert that were chosen since the page was opened. Other tabs would undo one that they do not know. */
+/**
+ * chosen holds the proximity alert radii selected since the page loaded. It is broadcast to other tabs,
+ * whose next update would otherwise restore the old radius.
+ */
 const chosen = signal<Record<string, number>>({});
 const tabs = new BroadcastChannel('kith-near');
 tabs.onmessage = ({ data }) => {
@@ -69,11 +84,17 @@ export function setAlertRadius(item: Item, metres: number) {
   tabs.postMessage(chosen.value);
 }
 
-/** said is by chat, like the server's pace, which also drops the first point of a new live location. */
+/**
+ * said holds the last update sent to each chat. It is keyed by chat to match the server's rate limit,
+ * which can drop even the first point of a new live location.
+ */
 const said = new Map<number, SentPoint & { seq: number; near: number }>();
 const asked = { at: 0, running: false };
 
-/** waits says that a live location cannot wait for its next point. One that has none may have lost it to another tab's pace. */
+/**
+ * waits reports whether a live location needs an update ahead of schedule: it is new, its alert radius
+ * changed, or it has no point yet. The first point can be dropped when another tab uses up the rate limit.
+ */
 function waits(item: Item): boolean {
   const last = said.get(item.conversation_id!);
   return (
@@ -96,15 +117,15 @@ async function report() {
   if (!point) return;
   locationError.value = undefined;
   for (const item of reported.value) {
-    // As it is now: they may have stopped meanwhile.
+    // `reported` is read again here because the user may have stopped sharing while we were locating.
     const [conversation_id, seq] = [item.conversation_id!, item.seq!];
     const [last, next] = [said.get(conversation_id), { point, near: alertRadius(item), at: asked.at, seq }];
     if (!waits(item) && !(last?.seq === seq && isDue(last, next))) continue;
     said.set(conversation_id, next);
-    call('Live.Move', { conversation_id, seq, point, near_m: next.near }).catch(() => {}); // The next point follows within a minute.
+    call('Live.Move', { conversation_id, seq, point, near_m: next.near }).catch(() => {}); // Another update follows within a minute.
   }
 }
 
-/** pollInterval is how often the page looks whether a point is wanted, in ms. */
+/** pollInterval is how often to check whether an update is due, in ms. */
 const pollInterval = 500;
 setInterval(() => void report(), pollInterval);

@@ -1,4 +1,5 @@
-// The live locations of each chat. Points are only in the memory of the page, and go when their live location ends.
+// Tracks the live locations in each chat. Points are kept in memory only, and are discarded when sharing
+// ends.
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -9,26 +10,36 @@ import { perConversation } from '../store/per-conversation.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
 
-/** A Share has the points that this page has seen, the newest last: without a map, they are what shows a movement. */
+/**
+ * A Share is a live location plus its trail: the points that this tab has received, oldest first. With no
+ * base map, the trail is what makes movement visible.
+ */
 export interface Share extends LiveItem {
   seq: number;
   trail: readonly LivePoint[];
 }
 
-/** Of the messages up to `through`, those that are not in the list have ended. */
+/**
+ * shares holds each chat's active live locations. A live location with seq <= `through` that is missing
+ * from the list has ended.
+ */
 export const shares = perConversation<{ list: readonly Share[]; through: number }>({ list: [], through: 0 });
 
-/** longestTrail is five minutes of somebody who moves. */
+/** longestTrail is the maximum number of points in a trail, about 5 minutes of movement. */
 const longestTrail = 30;
 
-/** heard counts the signals, and has the last one of each live location: a reply may be older. Infinity: it has ended. */
+/**
+ * heard keeps a stale Live.List response from overwriting a newer signal. `count` numbers the incoming
+ * signals, and `last` maps each live location to the number of its latest signal, or to Infinity once it
+ * has ended.
+ */
 const heard = { count: 0, last: new Map<string, number>() };
 
 async function ask(conversation: number, through: number) {
   const before = heard.count;
   const { live = [] } = await call('Live.List', { conversation_id: conversation }).catch((no: ApiError) => {
     if (no.code !== 'not_found' && no.code !== 'denied') throw no;
-    return { live: [] }; // They are no longer there.
+    return { live: [] }; // The user is no longer in the chat.
   });
   const there = shares(conversation);
   const list = live.flatMap((item: LiveItem): Share[] => {
@@ -54,7 +65,10 @@ const moved = (share: Share, point: LivePoint, at?: number): Share => ({
   trail: [...share.trail, point].slice(-longestTrail),
 });
 
-/** wanted has the last message of each chat that is about to be asked for: a chat may show hundreds at once. */
+/**
+ * wanted maps each chat awaiting a refresh to the highest seq requested. It batches requests, because a
+ * chat may render hundreds of live location messages at once.
+ */
 const wanted = new Map<number, number>();
 
 function refresh(conversation: number, through = 0) {
@@ -62,7 +76,7 @@ function refresh(conversation: number, through = 0) {
     setTimeout(throttled, 0, () => {
       for (const one of wanted) if (connected.value) ask(...one).catch(() => {});
       wanted.clear();
-    }); // The next minute asks again.
+    }); // A failed request is retried within a minute.
   wanted.set(conversation, Math.max(wanted.get(conversation) ?? 0, through));
 }
 
@@ -75,7 +89,7 @@ export function removeShare(conversation: number, seq: number) {
 onEvent((event) => {
   if (event.type === 'LiveEnded') removeShare(event.conversation!, event.body.seq!);
   if (event.type === 'PrivacyChanged' || event.type === 'ContactChanged')
-    for (const conversation of shown.keys()) refresh(conversation); // For `unseen`.
+    for (const conversation of shown.keys()) refresh(conversation); // `unseen` may have changed.
   if (event.type !== 'LiveMoved') return;
   const [there, { seq }] = [shares(event.conversation!), event.body];
   const { list } = there.value;
@@ -85,16 +99,19 @@ onEvent((event) => {
       ...there.value,
       list: list.map((s) => (s.seq === seq ? moved(s, event.body.point ?? {}, event.at) : s)),
     };
-  else if (shown.has(event.conversation!)) refresh(event.conversation!); // It has overtaken a reply.
+  else if (shown.has(event.conversation!)) refresh(event.conversation!); // The signal arrived before the Live.List response.
 });
 
-/** shown counts the parts of the screen that show each chat's live locations. */
+/** shown counts the mounted components that display each chat's live locations. */
 const shown = new Map<number, number>();
 
-/** minuteTick is read by whatever says a time that passes. */
+/** minuteTick increments every minute. Components that show relative times read it to rerender. */
 export const minuteTick = signal(0);
 
-/** staleAfter is the age in ms from which a point says where somebody was. The server no longer compares it either. */
+/**
+ * staleAfter is the age, in ms, at which a point is shown as outdated. The server also ignores such points
+ * for proximity alerts.
+ */
 const staleAfter = 3 * 60_000;
 
 export function isStale(share: Share): boolean {
@@ -108,11 +125,11 @@ setInterval(() => {
     if (!shown.has(conversation)) there.value = { list: [], through: 0 };
     else if (!connected.value)
       there.value = { ...there.value, list: there.value.list.filter((s) => s.until! > serverNow()) };
-    else if (there.value.list.length) refresh(conversation); // Signals may be lost.
+    else if (there.value.list.length) refresh(conversation); // Poll, because signals can be lost.
   }
 }, 60_000);
 
-/** useShare returns a live location; null: it has ended; undefined: that is not known yet. */
+/** useShare returns a live location, null if it has ended, or undefined while it is loading. */
 export function useShare(conversation: number, seq: number): Share | null | undefined {
   const { list, through } = shares(conversation).value;
   const share = list.find((s) => s.seq === seq) ?? (seq <= through ? null : undefined);

@@ -1,4 +1,5 @@
-// The person sends where they are, or begins to share it. The browser is asked only after a press, and after their consent.
+// The sheet for sending a location or starting a live location. It reads the device's location only after
+// a click and, for a live location, only after the user consents.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -16,7 +17,7 @@ import { ownShares, purpose } from './state.ts';
 import { locate, type Failure } from './sender.ts';
 import { strings, failureMessage } from './strings.ts';
 
-/** version is that of the consent for which the words were written. */
+/** The consent version that the on-screen text describes. */
 const version = 1;
 const times = [15 * 60, 3600, 8 * 3600, 24 * 3600];
 
@@ -25,7 +26,7 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
   const most = ownShares.value.max_seconds ?? 0;
   const seconds = useSignal(times[0]!);
   const [asking, busy, trouble] = [useSignal(false), useSignal(false), useSignal('')];
-  const wanted = useRef(true); // A fix that comes after the sheet was closed is not used.
+  const wanted = useRef(true); // False once the sheet closes, so a late fix is ignored.
   useEffect(
     () => () => {
       wanted.current = false;
@@ -51,13 +52,13 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
     );
     closeSheet();
   });
-  // It never waits in the outbox: it would begin at a time that they have not chosen.
+  // Bypass the outbox: a queued request could start sharing at a time the user doesn't expect.
   const share = attempt(async () => {
     if (!connected.value) throw new ApiError('lost', strings.offline);
     if (asking.value) await call('Consents.Give', { purpose, version });
     else if (!(await call('Consents.List', {})).consents?.some((c) => c.purpose === purpose && c.given))
       return void (asking.value = true);
-    await locate(); // Without a fix the message would promise something in vain.
+    await locate(); // Check that a location is available before posting the message.
     if (!wanted.current) return;
     await call('Live.Start', { conversation_id, request_id: crypto.randomUUID(), seconds: seconds.value });
     if (wanted.current) closeSheet();

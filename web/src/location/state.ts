@@ -1,9 +1,10 @@
-// Where the person shares a live location. Only this file of the folder is in the first load.
+// The user's own active live locations. This is the only file in this directory that is in the initial
+// bundle.
 
 import type { OwnLiveResponse } from '../api/types.gen.ts';
 import { userResource } from '../store/resource.ts';
 
-/** purpose is the name of the consent. */
+/** purpose identifies the consent to share live locations. */
 export const purpose = 'live_location';
 
 export const ownShares = userResource<OwnLiveResponse>({

@@ -1,4 +1,4 @@
-// The strings of locations. They are loaded with their screens, in the language of the page.
+// Loads the location strings for the current language.
 
 import { strings as nearby } from '../nearby/strings.ts';
 import { serverNow } from '../store/time.ts';
@@ -12,14 +12,14 @@ export const strings = await loadStrings<Strings>((next) => import(`./i18n/${nex
 
 export const failureMessage = (failure: Failure) => (failure === 'rough' ? strings.rough : nearby.troubles[failure]);
 
-/** formatTimeLeft says how long something still lasts: in minutes, and from two hours on in hours. */
+/** formatTimeLeft formats the time remaining: in minutes if under 2 hours, otherwise in hours. */
 export function formatTimeLeft(until: number): string {
   void minuteTick.value;
   const minutes = Math.max(1, Math.round((until - serverNow()) / 60_000));
   return strings.left(formatDuration(minutes < 120 ? minutes * 60 : Math.round(minutes / 60) * 3600));
 }
 
-/** formatTimeAgo says how long ago something was, in the units of `left`. */
+/** formatTimeAgo formats the time since `at`: in minutes if under 2 hours, otherwise in hours. */
 export function formatTimeAgo(at: number): string {
   const minutes = Math.floor((serverNow() - at) / 60_000);
   const words = new Intl.RelativeTimeFormat(language.value);

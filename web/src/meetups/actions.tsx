@@ -1,4 +1,4 @@
-// The menus of a meetup: for calendars, and for whoever organises or moderates it.
+// A meetup's "Add to calendar" menu, and the "Manage" menu for organizers and moderators.
 
 import { call, type ApiError } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
@@ -29,7 +29,7 @@ export function calendarMenu(at: MenuAnchor, back: HTMLElement, { g }: MeetupSta
   );
 }
 
-/** A browser has read a file that it was given after so many ms. */
+/** How long to keep a download's object URL alive so the browser can read it, in ms. */
 const saved = 60_000;
 
 const download = ({ conversation_id = 0, seq, title }: MeetupItem, date: number) =>
@@ -50,7 +50,7 @@ export function meetupMenu(at: MenuAnchor, back: HTMLElement, live: MeetupState)
   const [series, form] = [g.dates! > 1, () => import('./form.tsx')];
   const callOff = (question: string, action: string, date: number) =>
     confirm(question, strings.callOffSays, action, () => {
-      enqueue('Meetups.Cancel', { conversation_id, seq, date }).then(renew, () => {}); // The page shows the server's sentence.
+      enqueue('Meetups.Cancel', { conversation_id, seq, date }).then(renew, () => {}); // The outbox shows the error in a toast.
     });
   const one = series ? strings.callOffDate : strings.callOff;
   openMenu(

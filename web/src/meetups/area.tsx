@@ -1,5 +1,6 @@
-// The area of a meetup is a cell of the grid, about 1 km across. The point that chooses it, and the reader's own, stay in the browser.
-// It is said in words: without streets a map of one cell shows nothing, and tiles would tell somebody else who looks.
+// A meetup's area is an H3 cell about 1 km wide. Neither the organizer's nor the viewer's coordinates
+// leave the browser. The area is shown as text: a map is useless without streets, and tile requests would
+// reveal the viewer to the tile provider.
 
 import { useSignal } from '@preact/signals';
 import { latLngToCell } from 'h3-js';
@@ -13,7 +14,7 @@ import { strings } from './strings.ts';
 
 const resolution = 8;
 
-/** Who is nearer to the middle than so many km may be in the area. */
+/** A user within this distance of the cell's center, in km, may be inside the area. */
 const near = 0.6;
 
 export const areaOf = ({ latitude = 0, longitude = 0 }: Point) => latLngToCell(latitude, longitude, resolution);
@@ -31,7 +32,7 @@ export function MeetupArea({ area }: { area: string }) {
   const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
   useLayoutEffect(() => {
     if (document.activeElement === document.body) first.current!.focus({ preventScroll: true });
-  }, []); // The button that showed it has gone.
+  }, []); // Restore focus, because the clicked button was removed.
   const measure = () =>
     position()
       .then((here) => distanceKm(here, centerOf(area)))

@@ -1,4 +1,5 @@
-// Who has answered for a date. The organiser checks people in here, turns them away, and lets them back.
+// The attendee list for one date of a meetup. The organizer uses it to check in attendees, remove them,
+// and allow them to RSVP again.
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
@@ -19,17 +20,23 @@ import { joinWithDots, isActive, now } from './row.tsx';
 import { formatStart, hour } from './times.ts';
 import { strings } from './strings.ts';
 
-/** The server lets people be checked in from so many ms before the beginning. */
+/** How long before the start the server opens check-in, in ms. */
 const early = 12 * hour;
 
 const counts = { GOING: 'going', WAITING: 'waiting', MAYBE: 'maybe' } as const;
 type State = keyof typeof counts | 'REMOVED_BY_ORGANISER';
 
-/** counted is how many have a state. Those who were turned away are only listed. */
+/**
+ * counted returns the number of attendees in an RSVP state, or undefined for removed attendees, which the
+ * server doesn't count.
+ */
 const counted = (g: MeetupItem, state: State) =>
   state === 'REMOVED_BY_ORGANISER' ? undefined : (g[counts[state]] ?? 0);
 
-/** RunAction is how the organiser does something here: it is said in the sheet, which hides what the page says. */
+/**
+ * A RunAction awaits an organizer's action and resolves to whether it succeeded. It shows the result
+ * inside the sheet, because the sheet covers toasts.
+ */
 type RunAction = (work: Promise<Outcome | void>) => Promise<boolean>;
 interface Outcome {
   says: () => string;
@@ -135,7 +142,7 @@ function CheckInForm({ g, does }: { g: MeetupItem; does: RunAction }) {
   const submit = async (e: Event) => {
     e.preventDefault();
     const typed = code.value;
-    if (busy.current || !typed.trim()) return; // A second Enter would say that the code was copied.
+    if (busy.current || !typed.trim()) return; // A double submit would trigger the "already checked in" warning.
     busy.current = true;
     if ((await does(checkIn(g, { code: typed.trim() }))) && code.value === typed) code.value = '';
     busy.current = false;
@@ -232,7 +239,7 @@ function Row({
   const act = (work: () => Promise<Outcome | void>, focus: HTMLElement | null | undefined) => {
     if (busy.value) return;
     busy.value = true;
-    focus?.focus(); // The button is about to go.
+    focus?.focus(); // Move focus before the clicked button is removed.
     void does(work()).then(() => {
       busy.value = asking.value = false;
     });

@@ -1,4 +1,5 @@
-// Subscribing to meetups in a calendar program. The address is a secret, so this device does not keep it.
+// Calendar subscriptions for meetups. The subscription URL is a secret, so it is never stored on the
+// device.
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -11,7 +12,10 @@ import { useQuery } from '../tribes/queries.ts';
 import { errorMessage } from '../tribes/common.tsx';
 import { strings } from './strings.ts';
 
-/** subscribe is about all meetups of a tribe, or with 0 about the person's own. */
+/**
+ * subscribe opens the subscription sheet for a tribe's meetups, or for the user's own meetups if `tribe`
+ * is 0.
+ */
 export const subscribe = (tribe: number) => openSheet(() => <Subscription tribe_id={tribe} />);
 
 function Subscription({ tribe_id }: { tribe_id: number }) {
@@ -27,7 +31,7 @@ function Subscription({ tribe_id }: { tribe_id: number }) {
   ];
   useLayoutEffect(() => {
     if (document.activeElement === document.body) first.current?.focus();
-  }, [Boolean(path)]); // The button that was pressed has gone.
+  }, [Boolean(path)]); // Restore focus, because the clicked button was removed.
   const does =
     (method: 'Calendars.Open' | 'Calendars.Close', done = '') =>
     async () => {

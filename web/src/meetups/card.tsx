@@ -1,4 +1,4 @@
-// The card of a meetup: when and where it is, who comes, and the reader's own answer.
+// The meetup card: time, location, attendees and the user's RSVP.
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useId, useRef } from 'preact/hooks';
@@ -25,13 +25,16 @@ export interface MeetupState {
   renew: () => Promise<void>;
 }
 
-/** dateIn is the date that the address of an open post names, or 0. */
+/** dateIn returns the date number from the URL if the URL points to this post, and 0 otherwise. */
 function dateIn(conversation: number, seq: number): number {
   const [tribe, post, date = ''] = route.value.at === 'tribes' ? route.value.path : [];
   return Number(tribe) === conversation && Number(post) === seq && /^\d\d?$/.test(date) ? Number(date) : 0;
 }
 
-/** Meetup stands in its post. `plain` is the text of that, until the server has answered, and if it has no meetup there. */
+/**
+ * Meetup renders the meetup card inside a post. It shows the post's text, `plain`, while loading or if the
+ * meetup isn't found.
+ */
 export function Meetup({
   conversation: conversation_id,
   seq,
@@ -44,12 +47,17 @@ export function Meetup({
   plain: string;
 }) {
   const named = whole ? dateIn(conversation_id, seq) : 0;
-  const date = useRef(named); // The date that is shown stays when it is called off or over: nothing changes under a finger.
+  /**
+   * Keep showing the same date after it ends or is canceled, so the card doesn't switch while the user is
+   * tapping it.
+   */
+  const date = useRef(named);
   const [{ value: g }, renew] = useQuery(
     async () => {
       const asked = date.current;
       const get = async (n: number) => (await call('Meetups.Get', { conversation_id, seq, date: n })).meetup!;
-      const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no))); // An address may name a date that there is not.
+      // The date in the URL may not exist.
+      const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no)));
       if (date.current === asked) date.current = got.date!;
       return got;
     },
@@ -97,7 +105,7 @@ export function Meetup({
   );
 }
 
-/** NextMeetup is the short card beside the posts. */
+/** NextMeetup is the compact meetup card in a tribe's sidebar. */
 export const NextMeetup = ({ g, renew }: MeetupState) => (
   <section class="card meetup" aria-label={strings.next} {...makeTabbable}>
     <Heading g={g} linked />
@@ -158,7 +166,7 @@ function Recurrence({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
   );
 }
 
-/** Dates chooses among those of a series. */
+/** Dates lets the user select one date of a recurring meetup. */
 function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => void }) {
   const { conversation_id = 0, seq } = g;
   const [{ value: all }] = useQuery(
@@ -169,7 +177,7 @@ function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => vo
       }),
     (event) => affectsMeetup(event, conversation_id, seq),
   );
-  const [group, chosen] = [useId(), useSignal(g.date)]; // It is chosen before the server has sent it.
+  const [group, chosen] = [useId(), useSignal(g.date)]; // Updated optimistically while the selected date loads.
   useEffect(() => {
     chosen.value = g.date;
   }, [g.date]);
@@ -203,7 +211,7 @@ function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => vo
 }
 
 function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
-  const shown = useSignal(false); // The grid is too large to load it unasked.
+  const shown = useSignal(false); // Showing the area needs the large H3 library, so wait for a click.
   const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isActive(g)];
   if (!g.address && !withheld && !area) return null;
   const show = () =>
@@ -235,7 +243,10 @@ function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
   );
 }
 
-/** So many faces are shown, and so many people asked for: some of them may not be listed. */
+/**
+ * The number of avatars to show and of attendees to request. We request more because some attendees may be
+ * hidden.
+ */
 const faces = { shown: 4, asked: 12 };
 
 function AttendeeSummary({ g, renew }: MeetupState) {
@@ -253,7 +264,7 @@ function AttendeeSummary({ g, renew }: MeetupState) {
   }, [g.member, going, g.mine?.state, g.mine?.unlisted]);
   useEffect(() => {
     if (people && people.length > going) void renew();
-  }, [people]); // Nobody is told of other people's answers.
+  }, [people]); // The count can be stale, because members get no events for each other's RSVPs.
   if (g.cancelled || (isOver(g) && !going)) return null;
   const more = isOver(g)
     ? joinWithDots(arrived && strings.arrived(arrived))

@@ -1,4 +1,4 @@
-// Announcing a meetup, changing it, and moving one of its dates. What was typed stays until the server has taken it.
+// Forms for creating, editing and rescheduling a meetup. Input is preserved until the server accepts it.
 
 import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -24,14 +24,17 @@ import { day, isKnownZone, ownZone, startingAt, wallTime, zoneName, type WallTim
 import { strings } from './strings.ts';
 import './meetups.css';
 
-/** What the server takes. */
+/** These match the server's limits. */
 const longest = { title: 100, description: 1000, address: 300 };
 const most = { seats: 100_000, guests: 10, dates: 53 };
 
-/** The longest intervals that are offered. */
+/** The maximum recurrence interval that the form offers for each frequency. */
 const intervals = { DAILY: 14, WEEKLY: 8, MONTHLY: 6 };
 
-/** Fields are what can be changed later. `point` is typed, and becomes an area before anything is sent. */
+/**
+ * fieldsOf returns the form values that remain editable after creation. `point` holds typed coordinates,
+ * which are converted to an area before sending.
+ */
 const fieldsOf = ({ title = '', description = '', area = '', address = '', seats, guests = 0 }: MeetupItem = {}) => ({
   title,
   description,
@@ -63,7 +66,7 @@ const partOf = <T,>(fields: Signal<T>): FieldProps<T> => ({
   },
 });
 
-/** plans has what was begun in each tribe during this visit. */
+/** plans holds the unsent meetup draft for each tribe, in memory only. */
 const plans = new Map<number, Signal<Draft>>();
 
 function blank(): Draft {
@@ -96,7 +99,7 @@ export function announce(conversation_id: number) {
       recurrence,
       readers,
     });
-    plans.delete(conversation_id); // The outbox has it now. A form that opens with it again would announce it twice.
+    plans.delete(conversation_id); // The request is queued. Drop the draft so it can't be submitted twice.
     await announced.catch((no) => {
       if (!plans.has(conversation_id)) plans.set(conversation_id, plan);
       throw no;
@@ -123,7 +126,10 @@ export function announce(conversation_id: number) {
   });
 }
 
-/** change sends only what was changed: another device may have changed the rest, and a new place is told to everybody. */
+/**
+ * change opens the edit form. It sends only modified fields, because another device may have edited the
+ * rest, and because a location change notifies everyone who responded.
+ */
 export function change({ g, renew }: MeetupState) {
   const fields = signal(fieldsOf(g));
   const save = async () => {
@@ -174,7 +180,7 @@ export function reschedule({
 
 const grid = () => import('./area.tsx');
 
-/** told is what the server gets of the fields. */
+/** told converts form values to request fields. It throws if the coordinates are invalid. */
 async function told({ title, description, address, area, point, seats, guests }: Fields) {
   const typed = area || !point.trim() ? null : parsePoint(point);
   if (typed === undefined) throw new Error(strings.noPoint);
@@ -193,7 +199,10 @@ async function told({ title, description, address, area, point, seats, guests }:
   };
 }
 
-/** The `note` of a Form stands beside its button, where it is seen however far the form was scrolled. */
+/**
+ * Form is the sheet shared by the meetup forms. `note` appears next to the submit button, where it stays
+ * visible while the form scrolls.
+ */
 function Form({
   title,
   action,
@@ -353,7 +362,7 @@ function RecurrenceFields({ now, set }: FieldProps<Draft>) {
   );
 }
 
-/** Count is a number. With `none` it may be left out. */
+/** Count is a number input. If `none` is set, the input is optional and uses `none` as its placeholder. */
 const Count = ({
   name,
   hint,

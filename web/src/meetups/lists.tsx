@@ -1,4 +1,4 @@
-// Meetups among other things: beside the posts of a tribe, in its part "Events", and in the person's own list.
+// Meetup lists: a tribe's sidebar, its Events tab, and the user's "My events" screen.
 
 import { useSignal } from '@preact/signals';
 import { Fragment, type ComponentChildren } from 'preact';
@@ -46,7 +46,7 @@ export function MeetupSidebar({ coming: [next, ...rest], renew }: UpcomingProps)
   );
 }
 
-/** UpNext stands above the posts where there is no room beside them. */
+/** UpNext shows the next meetup above the posts on screens too narrow for the sidebar. */
 export const UpNext = ({ item }: { item: MeetupItem }) => (
   <section class="card up-next" aria-label={strings.next}>
     <MeetupRow item={item} />
@@ -126,7 +126,7 @@ function UpcomingList({ conversation: conversation_id, says }: { conversation: n
   );
   return (
     <>
-      {/* biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading) */}
+      {/* biome-ignore lint/complexity/useOptionalChain: null (rejected) differs from undefined (loading) */}
       <Agenda all={list && list.items}>
         {!list?.page.cursor && <EmptyState icon="event" title={strings.noEvents} says={says} />}
       </Agenda>
@@ -139,7 +139,10 @@ function UpcomingList({ conversation: conversation_id, says }: { conversation: n
   );
 }
 
-/** The server lists the earliest first, so Recent reads until the dates have not begun, but no more than so many pages of the longest kind. */
+/**
+ * The maximum number of pages that Recent fetches, and the server's maximum page size. The server lists
+ * meetups oldest first, so Recent keeps paging until it reaches a future date.
+ */
 const [mostPages, longestPage] = [10, 50];
 
 function Recent({ conversation: conversation_id }: { conversation: number }) {
@@ -157,7 +160,7 @@ function Recent({ conversation: conversation_id }: { conversation: number }) {
     (event) => event.type !== 'AttendanceChanged' && affectsMeetup(event, conversation_id),
   );
   return (
-    // biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading)
+    // biome-ignore lint/complexity/useOptionalChain: null (rejected) differs from undefined (loading)
     <Agenda all={all && all.filter(isOver).reverse()}>
       <EmptyState icon="clock" title={strings.noRecent} />
     </Agenda>
@@ -183,7 +186,7 @@ export function MyEvents() {
   );
 }
 
-/** Agenda has dates under their months, or its children if there are none. */
+/** Agenda lists meetups grouped by month. It renders its children if the list is empty. */
 function Agenda({
   all,
   away,

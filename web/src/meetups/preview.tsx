@@ -1,4 +1,5 @@
-// A meetup where something else speaks of it: a notice in the list of activity, or a link in a chat. Neither has a copy, so it is asked for.
+// Meetup previews for the activity list and for posts shared in chats. Both hold only a reference, so the
+// meetup is fetched on demand.
 
 import { call } from '../api/socket.ts';
 import type { PostNotice } from '../api/types.gen.ts';
@@ -19,13 +20,16 @@ const useMeetup = (conversation_id: number, seq: number, date?: number) =>
     (event) => affectsMeetup(event, conversation_id, seq),
   )[0].value;
 
-/** MeetupNotice leads to its date or, if the post is gone, to the other meetups of the tribe. */
+/**
+ * MeetupNotice is an activity item that links to the meetup's date, or to the tribe's Events tab if the
+ * post is unavailable.
+ */
 export function MeetupNotice({ notice, title }: { notice: PostNotice; title: string }) {
   const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
   const g = useMeetup(conversation_id, seq, date);
   const seen = () => {
     if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
-  }; // An open post does this itself.
+  }; // If the post is available, opening it marks the notice as seen.
   return (
     <a href={g === null ? toTribe(conversation_id, 'events') : toDate(g ?? notice)} onClick={seen}>
       {g ? (

@@ -1,4 +1,4 @@
-// A date of a meetup in one row, and the parts that larger views share with it.
+// The list row for one meetup date, and helpers shared with the larger meetup views.
 
 import { signal } from '@preact/signals';
 import type { MeetupItem } from '../api/types.gen.ts';
@@ -24,7 +24,7 @@ const ticks = signal(0, {
   },
 });
 
-/** now is the server's time. What reads it is drawn again as time passes. */
+/** now returns the server time. Components that call it rerender every 30 seconds. */
 export function now() {
   void ticks.value;
   return serverNow();
@@ -33,7 +33,10 @@ export function now() {
 export const isOver = (g: MeetupItem) => g.ends_at! <= now();
 export const isActive = (g: MeetupItem) => !g.cancelled && !isOver(g);
 
-/** isFull says whether somebody with so many guests must wait. They also must while seats are kept for the first who waits: nobody overtakes. */
+/**
+ * isFull reports whether a new RSVP with this many guests would be waitlisted. That is always the case
+ * when there is a waitlist, because free spots are held for the first user in line.
+ */
 export const isFull = ({ seats = 0, going = 0, waiting = 0 }: MeetupItem, guests = 0) =>
   seats > 0 && (going + guests >= seats || waiting > 0);
 
@@ -41,7 +44,11 @@ export const keyOf = (g: MeetupItem) => `${g.conversation_id} ${g.seq} ${g.date}
 
 export const joinWithDots = (...parts: unknown[]) => parts.filter(Boolean).join(' · ');
 
-/** DateBadge is a leaf of a calendar. Within the coming week it has the weekday, otherwise the month. The date is written beside it, too. */
+/**
+ * DateBadge is a calendar icon with the day of the month. It shows the weekday for dates in the coming
+ * week, and the month otherwise. It is hidden from screen readers because the adjacent text repeats the
+ * date.
+ */
 export function DateBadge({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; top?: 'weekday' | 'month' }) {
   const at = g.starts_at!;
   const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
@@ -53,11 +60,14 @@ export function DateBadge({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; 
   );
 }
 
-/** seatsLabel says how many seats are left, if they are limited. */
+/** seatsLabel returns "Full" or the number of spots left, or an empty string if there is no limit. */
 export const seatsLabel = (g: MeetupItem) =>
   isFull(g) ? strings.full : g.seats ? strings.seatsLeft(g.seats - (g.going ?? 0)) : '';
 
-/** statusLabel is what matters most to this reader about a date. */
+/**
+ * statusLabel returns a one-line status of a meetup date for the current user, such as "You’re going · 5
+ * going".
+ */
 export function statusLabel(g: MeetupItem): string {
   const { going = 0, mine: { state, place = 0 } = {} } = g;
   if (g.cancelled) return strings.calledOff;
@@ -76,12 +86,12 @@ export function statusLabel(g: MeetupItem): string {
 
 interface RowProps {
   item: MeetupItem;
-  away?: boolean; // It stands among those of other tribes, so it says where it is from.
-  brief?: boolean; // There is room for two lines only.
+  away?: boolean; // Show the tribe's name, for lists that span several tribes.
+  brief?: boolean; // Use the compact two-line layout.
   top?: 'weekday';
 }
 
-/** MeetupRow leads to its date. It asks the server nothing, so a list may have many. */
+/** MeetupRow links to one date of a meetup. It makes no requests, so it is cheap to use in long lists. */
 export function MeetupRow({ item: g, away, brief, top }: RowProps) {
   return (
     <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>

@@ -1,4 +1,4 @@
-// Saying whether one comes, and the ticket of whoever has a seat.
+// The RSVP controls, and the ticket shown to confirmed attendees.
 
 import { signal, useSignal } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
@@ -17,18 +17,24 @@ type Rsvp = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
 
 const answers = ['GOING', 'MAYBE', 'NOT_GOING'] as const;
 
-/** wished is what the person has chosen for each meetup during this visit. It holds on all its cards, and for its other dates. */
+/**
+ * wished remembers the user's RSVP options for each meetup until the page reloads. All cards and dates of
+ * a meetup share them.
+ */
 const wished = signal<Readonly<Record<string, Rsvp>>>({});
 
 /**
- * RsvpButtons has buttons and no radios: an arrow key must not give a seat away. Pressing the one that is down takes the answer back.
- * With `wishes` there are guests and "don't list me", which can be chosen before the answer, so that nobody is listed for a moment.
+ * RsvpButtons sets the user's RSVP. Clicking the selected option clears it. The options are buttons, not
+ * radio inputs, so a stray arrow key can't give up a spot.
+ *
+ * `wishes` adds the guest count and "Hide my name". Both can be set before responding, so the user's name
+ * is never briefly exposed.
  */
 export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boolean }) {
   const { conversation_id = 0, seq, date, mine = {} } = g;
   const key = `${conversation_id} ${seq}`;
   const wish = wished.value[key] ?? {};
-  const sent = useSignal<Rsvp | undefined>(undefined); // Until the server has said what has become of it.
+  const sent = useSignal<Rsvp | undefined>(undefined); // The optimistic RSVP, shown until the meetup is refetched.
   const sending =
     pending('Meetups.Answer', conversation_id).findLast(({ request }) => request.seq === seq && request.date === date)
       ?.request ?? sent.value;
@@ -59,12 +65,12 @@ export function RsvpButtons({ g, renew, wishes }: MeetupState & { wishes?: boole
       date,
       ...answer,
       guests: answer.state === 'GOING' ? answer.guests : 0,
-    }).catch(() => {}); // The page shows the server's sentence.
+    }).catch(() => {}); // The outbox shows the error in a toast.
     await renew();
     if (sent.value === answer) sent.value = undefined;
   };
   const press = (to: AttendanceState, e: MouseEvent) => {
-    if (to === state && (sending || e.detail > 1)) return; // A double click does not take the answer back.
+    if (to === state && (sending || e.detail > 1)) return; // A double click must not clear the RSVP.
     const act = () => void send({ state: to === state ? undefined : to });
     if (state === 'GOING' && queued) confirm(strings.giveUpPlace, strings.giveUpPlaceSays, strings.leaveList, act);
     else if (state === 'GOING' && seated && g.seats)
@@ -145,7 +151,7 @@ const Guests = ({ now, most, set }: { now: number; most: number; set: (n: number
   </span>
 );
 
-/** join takes the way into a tribe that there is. */
+/** join joins the tribe, or opens the join request form if the tribe requires approval. */
 async function join(conversation_id: number, renew: () => Promise<void>) {
   try {
     const { join_rule, question } = await call('Tribes.Get', { conversation_id });

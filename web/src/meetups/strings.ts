@@ -1,4 +1,4 @@
-// The strings of meetups. They are loaded with these screens, in the language of the page.
+// Loads the meetup strings for the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

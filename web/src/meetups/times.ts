@@ -1,5 +1,6 @@
-// When a meetup is, in words. A wall time is what the clocks of a zone show, as in "2027-03-14T19:30". Only the server turns one
-// into a moment, so that one place decides about the hours that clocks skip or show twice.
+// Formats meetup times. A wall time is a local date and time without an offset, such as
+// "2027-03-14T19:30". Only the server converts wall times to instants, so daylight saving gaps and
+// overlaps are handled in one place.
 
 import { serverNow } from '../store/time.ts';
 import { cachedFormatter, language, formatRelative } from '../i18n/index.ts';
@@ -8,7 +9,10 @@ export const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 
 export const ownZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** isKnownZone says whether this browser has a zone. The server's list may be newer. */
+/**
+ * isKnownZone reports whether the browser supports a time zone. The server's time zone database may be
+ * newer.
+ */
 export function isKnownZone(zone: string): boolean {
   try {
     return Boolean(wallTime(0, zone));
@@ -47,7 +51,10 @@ export interface WallTimeRange {
   ends: string;
 }
 
-/** startingAt takes the end along. While a year is half typed there is no length to keep, and the end stays. */
+/**
+ * startingAt moves a range to a new start and preserves its duration. It leaves the end unchanged if the
+ * range is invalid, as happens while a year is partly typed.
+ */
 export function startingAt({ starts, ends }: WallTimeRange, next: string): WallTimeRange {
   const read = (time: string) => Date.parse(`${time}Z`);
   const end = new Date(read(next) + read(ends) - read(starts));
@@ -63,7 +70,7 @@ interface TimeRange {
   zone?: string;
 }
 
-/** dayOf has the year if it is more than half a year away. */
+/** dayOf formats a date with its weekday. It includes the year if the date is more than 6 months away. */
 export function dayOf(at: number, timeZone = ownZone()): string {
   const year = Math.abs(at - serverNow()) > 183 * day ? 'numeric' : undefined;
   return cachedFormatter(at, `meetup ${timeZone} ${year}`, {
@@ -80,13 +87,16 @@ const clock = (at: number, timeZone: string) =>
 
 export const formatStart = (at: number, zone = ownZone()) => `${dayOf(at, zone)}, ${clock(at, zone)}`;
 
-/** formatRange is from when until when. Without `dated` the first day goes without saying. */
+/** formatRange formats a start and end time. If `dated` is false, it omits the start date. */
 export function formatRange({ starts_at = 0, ends_at = 0 }: TimeRange, zone = ownZone(), dated = true): string {
   const oneDay = wallTime(starts_at, zone).slice(0, 10) === wallTime(ends_at, zone).slice(0, 10);
   return `${(dated ? formatStart : clock)(starts_at, zone)} – ${(oneDay ? clock : formatStart)(ends_at, zone)}`;
 }
 
-/** formatRangeInZone is the span on the clocks of the meetup, if these show something else than the reader's. */
+/**
+ * formatRangeInZone formats the range in the meetup's time zone. It returns undefined if the zone is
+ * unknown or the times match the user's local times.
+ */
 export function formatRangeInZone(g: TimeRange, own = ownZone()): string | undefined {
   const { starts_at = 0, ends_at = 0, zone = 'UTC' } = g;
   if (!isKnownZone(zone) || [starts_at, ends_at].every((at) => wallTime(at, zone) === wallTime(at, own)))
@@ -101,7 +111,7 @@ export function zoneName(timeZone = 'UTC', at = serverNow()): string {
     .find((p) => p.type === 'timeZoneName')!.value;
 }
 
-/** formatTimeUntil says in how long: in 13 hours. */
+/** formatTimeUntil formats a duration as a relative time, such as "in 13 hours". */
 export function formatTimeUntil(ms: number): string {
   if (ms < hour - minute) return new Intl.RelativeTimeFormat(language.value).format(Math.ceil(ms / minute), 'minute');
   const midnight = (after: number) => new Date(serverNow() + after).setHours(0, 0, 0, 0);

@@ -1,4 +1,4 @@
-// What other screens need to know about meetups before they load the screens of these.
+// Small meetup helpers that other screens can import without loading the meetup UI.
 
 import { call } from '../api/socket.ts';
 import type { MeetupItem } from '../api/types.gen.ts';
@@ -6,11 +6,14 @@ import { toTribe } from '../route.ts';
 import type { SyncEvent } from '../store/sync.ts';
 import { affectsVisibility, useQuery } from '../tribes/queries.ts';
 
-/** toDate is the address of the post of a meetup, with one of its dates chosen. */
+/** toDate returns the URL of a meetup's post with the item's date selected. */
 export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: MeetupItem) =>
   date && dates !== 1 ? toTribe(conversation_id, seq, date) : toTribe(conversation_id, seq);
 
-/** affectsMeetup says whether an event may change a meetup, or without `seq` any of a tribe. */
+/**
+ * affectsMeetup reports whether an event may change the meetup at `seq`, or any meetup in the tribe if
+ * `seq` is omitted.
+ */
 export function affectsMeetup(event: SyncEvent, conversation: number | undefined, seq?: number): boolean {
   if (affectsVisibility(event, conversation)) return true;
   if (
@@ -21,10 +24,10 @@ export function affectsMeetup(event: SyncEvent, conversation: number | undefined
   return !seq || (event as { body: { seq?: number } }).body.seq === seq;
 }
 
-/** So many stand beside the posts: the next one, and those after it. */
+/** The number of upcoming meetups in a tribe's sidebar. */
 const beside = 4;
 
-/** useUpcoming returns the next meetups of a tribe. What happens to other posts makes nobody ask. */
+/** useUpcoming returns a tribe's next few meetups. Changes to unrelated posts don't trigger a refetch. */
 export function useUpcoming(conversation_id: number) {
   const [coming, renew] = useQuery(
     async () => (await call('Meetups.List', { conversation_id, once: true, limit: beside })).meetups ?? [],

@@ -1,4 +1,4 @@
-// Whom the person's phones have met. A browser cannot meet anybody; it only shows that.
+// The "Crossed paths" list. Phones record encounters over Bluetooth; the web client only displays them.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -20,10 +20,10 @@ import { encountersPurpose } from './state.ts';
 import { partOfDay } from './part-of-day.ts';
 import { strings } from './strings.ts';
 
-/** version is that of the consent for which the words below were written. */
+/** The consent version that the on-screen text describes. */
 const version = 1;
 
-/** No event says that somebody no longer wants to be seen, so the list is asked for so often, in ms. */
+/** The polling interval, in ms. Polling is needed because no event is sent when another user opts out. */
 const refreshEvery = 60_000;
 
 const changesList = new Set(['EncountersChanged', 'ConsentGiven', 'ConsentWithdrawn', 'PrivacyChanged', 'AgeChanged']);
@@ -85,7 +85,7 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
           <span class="small soft">{both ? strings.bothWaved : strings.metWhen[time](day)}</span>
         </span>
       </button>
-      {/* It is one button, so that it keeps the focus. */}
+      {/* A single button handles all three states, so it keeps focus when the state changes. */}
       <button
         class={both ? 'button little main' : waved ? 'small soft waved' : 'button little'}
         aria-disabled={waved && !both}
@@ -105,7 +105,7 @@ function Row({ met: { user_id = '', part = 0, waved, both } }: { met: MetPerson 
 function Consent() {
   const agree = () => {
     closeSheet();
-    enqueue('Consents.Give', { purpose: encountersPurpose, version }).catch(() => {}); // The page shows the server's sentence.
+    enqueue('Consents.Give', { purpose: encountersPurpose, version }).catch(() => {}); // The outbox shows the error in a toast.
   };
   return (
     <Sheet title={strings.metAsk}>
@@ -138,7 +138,10 @@ async function list(): Promise<ListEncountersResponse> {
   return { ...last, people: [...people].sort((a, b) => b.part! - a.part!) };
 }
 
-/** useMet keeps nothing on the device, and no list that it cannot renew: whoever is in it may have withdrawn. */
+/**
+ * useMet fetches the user's encounters. The list is never stored, and is cleared when it can't be
+ * refreshed, because users on it may have withdrawn consent.
+ */
 function useMet() {
   const met = useSignal<ListEncountersResponse | undefined>(undefined);
   useEffect(() => {

@@ -1,4 +1,4 @@
-// Whether a group or channel is on the map. Its members see that, and its admins decide it.
+// The map location setting of a group or channel. Members can view it, and admins can edit it.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -43,7 +43,7 @@ export function GroupPlace({
           known.value = { place, may };
         },
         () => {},
-      ); // The next connection asks again.
+      ); // Retried on reconnect.
     void ask();
     return onEvent((event) => {
       if (event.type === 'PlaceChanged' && event.conversation === conversation_id) throttled(ask);
@@ -79,7 +79,7 @@ export function GroupPlace({
 }
 
 const day = 86_400;
-/** For so many seconds a place can stay; 0: until it is removed. */
+/** The options for how long a place stays on the map, in seconds. Zero means until it is removed. */
 const times = [0, day, 7 * day, 30 * day];
 const asBefore = -1;
 
@@ -116,7 +116,7 @@ function PlaceEditor({ conversation_id, place }: { conversation_id: number; plac
   };
   const remove = () => {
     closeSheet();
-    enqueue('Places.Remove', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
+    enqueue('Places.Remove', { conversation_id }).catch(() => {}); // The outbox shows the error in a toast.
   };
   const among = [
     ...(place?.until ? [[asBefore, strings.until(formatFutureTime(place.until))] as const] : []),

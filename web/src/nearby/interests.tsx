@@ -1,4 +1,4 @@
-// The person's interests, and whether people nearby are matched by them.
+// The editor for the user's interests, and the switch for matching nearby users by interest.
 
 import { useSignal } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
@@ -11,9 +11,9 @@ import { t } from '../i18n/all.ts';
 import { parseTags } from './tags.ts';
 import { strings } from './strings.ts';
 
-/** consent has the version for which the words below were written. */
+/** `version` is the consent version that this screen's text describes. */
 const consent = { purpose: 'interests', version: 1 };
-const [maxTags, maxTagChars] = [20, 30]; // As on the server.
+const [maxTags, maxTagChars] = [20, 30]; // These match the server's limits.
 
 const interests = userResource<(GetInterestsResponse & { agreed: boolean }) | undefined>({
   key: 'interests',
@@ -56,7 +56,8 @@ function InterestsEditor() {
     useSignal(''),
     useSignal(false),
   ];
-  const kept = tags.filter((one) => !removed.value.includes(one)); // So what another device adds meanwhile is not lost.
+  // Tracking only removals preserves tags added on another device.
+  const kept = tags.filter((one) => !removed.value.includes(one));
   const all = [...new Set([...kept, ...parseTags(typed.value)])];
   const fit = all.length <= maxTags && all.every((one) => [...one].length <= maxTagChars);
   const agrees = !agreed && all.length > 0;
@@ -73,7 +74,8 @@ function InterestsEditor() {
     }
     busy.value = false;
   };
-  const match = (on: boolean) => void interests.does('Interests.Pause', { paused: !on }).catch(() => {}); // The page shows the server's sentence.
+  // The outbox shows the error in a toast.
+  const match = (on: boolean) => void interests.does('Interests.Pause', { paused: !on }).catch(() => {});
   return (
     <Sheet title={strings.yourInterests}>
       <form class="form scroll interests" onSubmit={(e) => void save(e)}>

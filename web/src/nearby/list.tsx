@@ -1,4 +1,5 @@
-// Who is nearby: by shared interests and by distance, without counts or times. Nothing tells the page who has come or gone, so it asks.
+// The list of nearby users, grouped by shared interests and distance. It shows no counts or timestamps.
+// The server sends no events when users arrive or leave, so the list polls.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -17,10 +18,10 @@ import { find, type NearbyResults } from './results.ts';
 import { nearby } from './state.ts';
 import { strings } from './strings.ts';
 
-/** So often the list is asked for while it is seen, in ms. */
+/** The polling interval while the tab is visible, in ms. */
 const refreshEvery = 60_000;
 
-/** After these events the person sees other people. */
+/** Events that can change which users appear in the list. */
 const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged', 'InterestsChanged']);
 
 export function List() {
@@ -116,7 +117,10 @@ function Row({ id, why }: { id: string; why?: NearbyPerson }) {
   );
 }
 
-/** useFound keeps no list that it cannot renew: whoever is in it may have hidden. */
+/**
+ * useFound fetches nearby users. It clears the list when it can't be refreshed, because users on it may no
+ * longer be visible.
+ */
 function useFound(pages: number) {
   const found = useSignal<NearbyResults | ApiError | undefined>(undefined);
   const met = useRef(new Set<string>());
@@ -139,12 +143,12 @@ function useFound(pages: number) {
           : [...now.alike.map((p) => p.user_id!), ...now.rings.flatMap(([, people]) => people)].filter(
               (id) => !met.current.has(id),
             );
-      await fetchProfiles(strangers); // Or their ids would stand there for a moment.
+      await fetchProfiles(strangers); // Load names first, so raw user IDs don't flash on screen.
       for (const id of strangers) met.current.add(id);
       if (turn === latest) found.value = now;
     };
     const again = () => {
-      if (!document.hidden) nearby.refresh(); // No event says that their own move is seen now.
+      if (!document.hidden) nearby.refresh(); // No event is sent when the user's own delayed move takes effect.
       void ask();
     };
     const shownAgain = () => {

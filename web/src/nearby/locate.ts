@@ -1,5 +1,5 @@
-// Asks the browser where it is, and turns that into a cell. The point goes into this browser's local
-// storage and nowhere else.
+// Gets the device's location and converts it to an H3 cell. Coordinates are saved in localStorage and
+// never leave the browser.
 
 import { signal } from '@preact/signals';
 import { connected, ApiError } from '../api/socket.ts';
@@ -12,10 +12,13 @@ function remember(more: LocalState) {
   localStateVersion.value++;
 }
 
-/** A Failure is why there is no cell. `dropped`: it is no longer wanted, so there is nothing to say. `private`: the person is at a private place. */
+/**
+ * A Failure is the reason that locating produced no cell. `dropped` means the request was canceled, and is
+ * not shown to the user. `private` means the user is at a private place.
+ */
 export type Failure = 'denied' | 'noFix' | 'noService' | 'notLoaded' | 'offline' | 'withdrawn' | 'private' | 'dropped';
 
-/** locationError is what has gone wrong last. The screen puts it into words. */
+/** locationError is the most recent failure. locationErrorMessage formats it for display. */
 export const locationError = signal<Failure | ApiError | undefined>(undefined);
 
 export function setLocationError(no: unknown) {
@@ -23,12 +26,12 @@ export function setLocationError(no: unknown) {
     locationError.value = no instanceof ApiError || typeof no === 'string' ? (no as Failure | ApiError) : 'noFix';
 }
 
-/** fixTimeout is how long a fix may take, in ms. The time in which the browser asks for permission does not count. */
+/** fixTimeout is the geolocation timeout, in ms. It excludes time spent on the browser's permission prompt. */
 const fixTimeout = 20_000;
 
 /**
- * locate returns the cell to say, unless it is no longer wanted when the fix comes. It throws a Failure.
- * At a private place there is no cell, and whoever is shown is hidden.
+ * locate returns the cell to report for the current location, or throws a Failure. It throws 'dropped' if
+ * `wanted` returns false when the fix arrives. At a private place, it hides the user and throws 'private'.
  */
 export async function locate(wanted: () => boolean): Promise<string> {
   const { fix, granted, rule } = await take(wanted);
@@ -42,19 +45,25 @@ export async function locate(wanted: () => boolean): Promise<string> {
   return cell;
 }
 
-/** markPrivate makes the place private at which the person is, and hides them. It throws a Failure. */
+/**
+ * markPrivate saves the current location as a private place and hides the user. It throws a Failure if
+ * locating fails.
+ */
 export async function markPrivate(agreed: boolean) {
   const { fix, rule } = await take(() => true);
   remember({ private: rule.withPrivate(loadLocalState().private ?? [], fix), early: !agreed });
   if (nearby.peek()?.area) hide();
 }
 
-/** unmarkPrivate deletes the private place that was marked at a time. */
+/** unmarkPrivate deletes the private place whose creation time is `at`. */
 export function unmarkPrivate(at: number) {
   if (savedPlaces.get()) remember({ private: loadLocalState().private?.filter((place) => place.at !== at) });
 }
 
-/** take returns a fix that may be remembered, with the rule for it, which is loaded meanwhile. */
+/**
+ * take gets a location fix and loads stays.ts in parallel. It throws if the request was canceled or the
+ * client went offline, in which case the fix must not be stored.
+ */
 async function take(wanted: () => boolean) {
   const { turn } = fixes;
   const [fix, rule] = await Promise.all([
@@ -65,11 +74,11 @@ async function take(wanted: () => boolean) {
   ]);
   const granted = (await permission())?.state === 'granted';
   if (turn !== fixes.turn || !wanted()) throw 'dropped';
-  if (!connected.value) throw 'offline'; // Also after a sign-out, when nothing may be written any more.
+  if (!connected.value) throw 'offline'; // This also covers sign-out, after which nothing may be stored.
   return { fix, granted, rule };
 }
 
-/** position is for places, and is not remembered. It throws a Failure. */
+/** position returns the current coordinates without storing them, or throws a Failure. */
 export const position = async () => ask().then(({ lat, lng }) => ({ latitude: lat, longitude: lng }));
 
 const ask = () =>
@@ -83,12 +92,13 @@ const ask = () =>
     );
   });
 
-/** permission is undefined in browsers that do not say. */
+/** permission returns the geolocation permission status, or undefined if the browser doesn't expose it. */
 export const permission = async () => navigator.permissions?.query({ name: 'geolocation' }).catch(() => undefined);
 
 /**
- * sendCell sends a cell once. It never uses the outbox: a request id would leave a hash on the server from which
- * the cell can be guessed, and a late request would say where the person was.
+ * sendCell calls `send` once and, on success, records the cell as reported. It bypasses the outbox for two
+ * reasons: a request ID would leave a hash on the server from which the cell could be guessed, and a
+ * delayed request would report a past location.
  */
 export async function sendCell(cell: string, send: () => Promise<unknown>) {
   const { turn } = fixes;
@@ -97,13 +107,16 @@ export async function sendCell(cell: string, send: () => Promise<unknown>) {
     await send();
     if (turn === fixes.turn && savedPlaces.get()) remember({ said: cell });
   } finally {
-    nearby.refresh(); // No event says that a move waits.
+    nearby.refresh(); // The server sends no event when it delays a move.
   }
 }
 
-/** hide does use the outbox: who is offline is hidden as soon as the server can be reached. */
+/**
+ * hide turns off the user's visibility. It uses the outbox, so an offline user is hidden as soon as the
+ * client reconnects.
+ */
 export function hide() {
   fixes.turn++;
   locationError.value = undefined;
-  nearby.does('Nearby.Hide', {}).catch(() => {}); // The page shows the server's sentence.
+  nearby.does('Nearby.Hide', {}).catch(() => {}); // The outbox shows the error in a toast.
 }

@@ -1,5 +1,6 @@
-// The person's own area, in its true shape and size, among the cells around it, and public places. People are never drawn.
-// There is no coast: that of Natural Earth is off by more than an area is wide (see web/README.md).
+// Draws the user's area to scale, with the surrounding cells and public places. Other users are never
+// drawn. There are no coastlines, because the error in Natural Earth's data exceeds the width of an area
+// (see web/README.md).
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -11,7 +12,7 @@ import { spotSubtitle, SpotAvatar, toSpot, type NearbyPlaces } from './places.ts
 import { keyOf, distanceKm, layoutPins, type Box, type Point, type Spot } from './spots.ts';
 import { strings } from './strings.ts';
 
-/** example is what somebody sees who is hidden: a grid that is nowhere, and so needs no H3. */
+/** Hidden users see a placeholder grid of regular hexagons, which can be drawn without loading H3. */
 const hexagon = (x: number, y: number): Outline =>
   [0, 1, 2, 3, 4, 5].map((i) => [x + Math.sin((i * Math.PI) / 3), y + Math.cos((i * Math.PI) / 3)]);
 const steps = Array.from({ length: 13 }, (_, i) => i - 6);
@@ -20,10 +21,13 @@ const example: Outlines = {
   around: steps.flatMap((row) => steps.map((i) => hexagon(Math.sqrt(3) * (i + (row & 1) / 2), 1.5 * row))),
 };
 
-/** longestRuler is in px. */
+/** longestRuler is the maximum length of the scale bar, in px. */
 const longestRuler = 160;
 
-/** A wide map has room for one of the nearest places in so many px. It shows from so few to so many px for a km. */
+/**
+ * The wide map zooms out to fit one of the nearest places for every `px` pixels of its size. `least` and
+ * `most` are the zoom limits, in px per km.
+ */
 const fit = { px: 100, least: 3, most: 3000 };
 
 interface MapProps {
@@ -32,7 +36,7 @@ interface MapProps {
   middle?: Point;
 }
 
-/** AreaMap is about the person's area or, if it is wide, about the places around them. */
+/** AreaMap shows the user's area. If `wide` is set, it zooms out to show nearby places. */
 export function AreaMap({ area, around, wide }: { area?: string; around?: NearbyPlaces; wide?: boolean }) {
   const box = useRef<HTMLElement>(null);
   const size = useSize(box);
@@ -75,7 +79,10 @@ export function AreaMap({ area, around, wide }: { area?: string; around?: Nearby
   );
 }
 
-/** What is drawn. Without outlines the middle is the person's position, or a town; without a middle the outlines are an example. */
+/**
+ * Scene describes what the map draws. If `outlines` is unset, `middle` is the user's location or a
+ * selected town. If `middle` is unset, `outlines` is the placeholder grid.
+ */
 interface Scene {
   outlines?: Outlines;
   middle?: Point;
@@ -107,7 +114,7 @@ function MapScene({ outlines, middle, places, size, wide, town }: Scene) {
         ? [strings.noPlacesDrawn, strings.noPlacesDrawnSays]
         : [strings.noArea, strings.noAreaSays];
   const [right, bottom] = [size[0] / 2, size[1] / 2];
-  const legend = wide && middle; // Places crowd around the middle, so the caption goes into a corner.
+  const legend = wide && middle; // Pins cluster near the center, so move the caption to a corner.
   const corners: Box[] = [
     [right - 64, -bottom, right, 108 - bottom],
     [right - 24 - bar * perKm, bottom - 50, right, bottom],

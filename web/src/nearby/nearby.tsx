@@ -1,4 +1,5 @@
-// People nearby: on the left whether the person is shown and who else is, or which places there are; on the right their own area.
+// The Nearby screen. The left pane holds the visibility controls and the list of users or places, and the
+// right pane holds the map.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -21,7 +22,7 @@ import { PrivatePlaces } from './private/private.tsx';
 import { busy, show, showAgain, showFor, locationErrorMessage } from './visibility.tsx';
 import { strings } from './strings.ts';
 
-/** For so many minutes one can show oneself, as far as the server allows it. */
+/** The visibility duration options, in minutes. Options above the server's maximum are omitted. */
 const times = [30, 60, 180, 480, 1440];
 const usualTime = 180;
 
@@ -30,7 +31,8 @@ const minute = 60_000;
 export function Nearby() {
   const now = useNow();
   const state = nearby.value;
-  // With a connection only the server says when the time is over, for this device's clock may be wrong.
+  // While connected, let the server decide when visibility expires, because the device's clock may be
+  // wrong.
   const area = connected.value || (state?.until ?? 0) > now ? state?.area : undefined;
   const asked = route.value.at === 'nearby' && Boolean(route.value.places);
   const around = useNearbyPlaces(area, asked);
@@ -87,7 +89,7 @@ export function Nearby() {
   );
 }
 
-/** useNow returns the time, and draws the screen again as it passes. */
+/** useNow returns the server time and rerenders the component every 15 seconds. */
 function useNow() {
   const ticks = useSignal(0);
   useEffect(() => {
@@ -103,7 +105,10 @@ function useNow() {
   return serverNow();
 }
 
-/** VisibilityControls has the same first button whether they are shown or not, so that it keeps the focus. */
+/**
+ * VisibilityControls turns the user's visibility on and off. Both states use the same button element, so
+ * it keeps focus.
+ */
 function VisibilityControls({ state, shown, now }: { state: NearbyStateResponse; shown: boolean; now: number }) {
   const { max_minutes: most = usualTime, until = 0, next_at, here } = state;
   const usual = Math.min(usualTime, most);
@@ -168,7 +173,7 @@ function timeLeft(ms: number): string {
 
 const icons: IconName[] = ['nearby', 'eye', 'lock', 'clock'];
 
-/** PrivacyFacts is what others can learn. */
+/** PrivacyFacts explains what others can learn about a visible user. */
 const PrivacyFacts = () => (
   <>
     <h2 class="head">{strings.ifShown}</h2>

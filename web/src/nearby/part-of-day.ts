@@ -1,9 +1,12 @@
-// The server knows of a meeting only six hours, which begin at midnight in Greenwich.
+// The server records an encounter's time only as a "part": a 6-hour period aligned to midnight UTC.
 
 const hour = 3_600_000;
 const times = ['night', 'morning', 'afternoon', 'evening'] as const;
 
-/** partOfDay names the middle of these hours where this device is. A day of the week would be ambiguous after a week. */
+/**
+ * partOfDay returns the local day and time of day at the midpoint of a 6-hour part. The day is a weekday
+ * name for the last 6 days, and a date before that.
+ */
 export function partOfDay(part: number, now: number, language: string) {
   const middle = new Date((part * 6 + 3) * hour);
   const options: Intl.DateTimeFormatOptions =

@@ -1,4 +1,5 @@
-// Groups, channels, tribes and events on the map, also for somebody who is hidden. The server learns only their district.
+// Lists nearby groups, channels, tribes and meetups. This works even while the user is hidden, and reveals
+// only their district to the server.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
@@ -24,18 +25,24 @@ import {
 } from './spots.ts';
 import { strings } from './strings.ts';
 
-/** here is where the browser was when the person last asked for places near them, or the town that they have chosen. It is stored nowhere. */
+/**
+ * here is the search origin: the device's location at the last search, or a town that the user picked. It
+ * is kept in memory only.
+ */
 const here = signal<NearbyPlaces['here']>(undefined);
 const pages = signal(1);
 
-/** NearbyPlaces is what the list and the map show. */
+/** NearbyPlaces is the search state shared by the list and the map. */
 export interface NearbyPlaces {
   offered: boolean;
   here?: Point & { name?: string };
   found?: (Spots & { from: Point; partial: boolean }) | ApiError;
 }
 
-/** useNearbyPlaces looks around the person's position if they have asked for that, or else around the area in which they are shown. */
+/**
+ * useNearbyPlaces searches around the location that the user selected or, by default, around the area
+ * where they are visible.
+ */
 export function useNearbyPlaces(area: string | undefined, wide: boolean): NearbyPlaces {
   const offered = useSignal(false);
   const found = useSignal<NearbyPlaces['found']>(undefined);
@@ -54,7 +61,8 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
   useEffect(() => {
     found.value = undefined;
   }, [origin]);
-  const known = useMemo(() => new Map<string, DiscoverResponse>(), [origin, wide]); // The server allows only 30 searches a minute.
+  // Cache responses: the server allows only 30 searches per minute.
+  const known = useMemo(() => new Map<string, DiscoverResponse>(), [origin, wide]);
   useEffect(() => {
     if (!origin || !offered.value || !connected.value) return;
     let wanted = true;
@@ -72,7 +80,7 @@ export function useNearbyPlaces(area: string | undefined, wide: boolean): Nearby
               partial ||= no.passing || no.code === 'exhausted';
             }));
           if (page) known.set(kind + cursor, page);
-          return page ?? {}; // The server may have no directory.
+          return page ?? {}; // Discovery may be disabled on this server.
         });
       const places = fetchPlaces(from, grid.districts(from), pages.value, (district, cursor) =>
         call('Places.Around', { district, cursor }),
@@ -215,12 +223,12 @@ export const SpotAvatar = ({ of: p, size }: { of: Spot; size: number }) =>
     <Avatar id={p.conversation_id!} name={p.name ?? ''} size={size} shape={p.type === 'TRIBE' ? 'tribe' : 'group'} />
   );
 
-/** howFar is the most that it can be, for what has only an area. */
+/** howFar formats the distance to a spot. If only the spot's area is known, it returns an upper bound. */
 const howFar = (from: Point, p: Spot) =>
   p.within
     ? strings.atMost(formatDistance(Math.ceil(distanceKm(from, p) + p.within)))
     : formatDistance(Math.max(0.01, distanceKm(from, p)));
 
-/** spotSubtitle says when, for an event. */
+/** spotSubtitle returns the start time for a meetup, and the member or subscriber count for other spots. */
 export const spotSubtitle = ({ type, members = 0, starts_at }: Spot) =>
   starts_at ? formatFutureTime(starts_at) : type === 'CHANNEL' ? t.subscribers(members) : t.members(members);

@@ -1,14 +1,17 @@
-// The list of people nearby, from the pages of the server.
+// Merges pages of Nearby.Find results into a grouped list of users.
 
 import type { FindNearbyResponse, NearbyPerson } from '../api/types.gen.ts';
 
 export interface NearbyResults {
-  alike: readonly NearbyPerson[]; // Who shares interests with the person, in the server's order. They are in no ring.
-  rings: readonly (readonly [km: number, people: readonly string[]])[]; // The nearest first.
+  alike: readonly NearbyPerson[]; // Users with shared interests, in server order. They are not repeated in `rings`.
+  rings: readonly (readonly [km: number, people: readonly string[]])[]; // User IDs grouped by distance, nearest first.
   more: boolean;
 }
 
-/** find asks for so many pages from the first on. People come and go between two pages, so somebody may be in both. */
+/**
+ * find fetches up to `pages` pages of nearby users. It deduplicates them, because the list can shift
+ * between requests.
+ */
 export async function find(
   pages: number,
   ask: (cursor: string) => Promise<FindNearbyResponse>,

@@ -1,25 +1,32 @@
-// Places as this page sees them: the server lists districts, and only the page knows how far away a place is.
+// Fetches, sorts and lays out nearby places. The server lists places by district, and distances are
+// computed on the client.
 
 import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
 import { distanceMetres, offset, type Point } from '../ui/geo.ts';
 
 export type { Point };
 
-/** A Spot is a place, or else a tribe or one of its events. Those have only an area, and stand in its middle. */
+/**
+ * A Spot is a place, tribe or meetup on the map. Tribes and meetups have no exact point, so they are
+ * positioned at the center of their area.
+ */
 export interface Spot extends Place {
-  within?: number; // So many km from there.
-  seq?: number; // Of an event.
+  within?: number; // The radius of the area, in km. Unset for exact points.
+  seq?: number; // The seq of the meetup's post. Unset for other spots.
   starts_at?: number;
 }
 
 export const keyOf = (p: Spot) => `${p.conversation_id} ${p.seq ?? 0}`;
 
 export interface Spots {
-  places: readonly Spot[]; // The nearest first.
+  places: readonly Spot[]; // Sorted by distance, nearest first.
   more: boolean;
 }
 
-/** fetchPlaces asks for so many pages of each district. A place that moves or grows meanwhile may be in two. */
+/**
+ * fetchPlaces fetches up to `pages` pages from each district. It deduplicates places, which can appear
+ * twice if they move or gain members between requests.
+ */
 export async function fetchPlaces(
   from: Point,
   districts: readonly number[],
@@ -41,10 +48,10 @@ export async function fetchPlaces(
   return mergeSpots(from, [{ places: [...found.values()], more: cursors.some(Boolean) }]);
 }
 
-/** So many km are between the middle of an area and its edge, by its resolution. */
+/** The distance from an area's center to its edge, in km, by H3 resolution. */
 const radii: Record<string, number> = { 6: 3.2, 8: 0.45 };
 
-/** fetchListings asks for so many pages of tribes or of events. */
+/** fetchListings fetches up to `pages` pages of tribes or meetups and converts them to spots. */
 export async function fetchListings(
   pages: number,
   middleOf: (area: string) => Point,
@@ -76,7 +83,7 @@ export async function fetchListings(
   return { places, more: Boolean(cursor) };
 }
 
-/** mergeSpots has each spot of some lists once. */
+/** mergeSpots merges lists of spots, removes duplicates, and sorts by distance. */
 export function mergeSpots(from: Point, all: readonly Spots[]): Spots {
   const places = [...new Map(all.flatMap((some) => some.places).map((p) => [keyOf(p), p])).values()];
   places.sort(
@@ -88,12 +95,15 @@ export function mergeSpots(from: Point, all: readonly Spots[]): Spots {
   return { places, more: all.some((some) => some.more) };
 }
 
-/** offsetKm returns km to the east and to the south of a point. */
+/** offsetKm returns how far `p` lies east and south of `middle`, in km. */
 export const offsetKm = (middle: Point, p: Point) => offset(middle, p).map((m) => m / 1000) as [x: number, y: number];
 
 export const distanceKm = (from: Point, to: Point) => distanceMetres(from, to) / 1000;
 
-/** parsePoint reads "48.861, 2.336" as maps copy it, also with decimal commas. */
+/**
+ * parsePoint parses coordinates such as "48.861, 2.336", with decimal points or commas. It returns
+ * undefined for invalid input.
+ */
 export function parsePoint(text: string): Required<Point> | undefined {
   const numbers = /^(-?\d+(?:\.\d+)?)\s*[,;\s]\s*(-?\d+(?:\.\d+)?)$|^(-?\d+,\d+)\s*[,;]?\s+(-?\d+,\d+)$/.exec(
     text.normalize('NFKC').replaceAll('−', '-').trim(),
@@ -103,7 +113,7 @@ export function parsePoint(text: string): Required<Point> | undefined {
       ?.slice(1)
       .filter(Boolean)
       .map((n) => Number(n.replace(',', '.'))) ?? [];
-  const half = /^-?\d+,\d+$/.test(text.trim()); // "48,86" is one number.
+  const half = /^-?\d+,\d+$/.test(text.trim()); // "48,86" is one number with a decimal comma, not a pair.
   return !half && Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude || longitude)
     ? { latitude, longitude }
     : undefined;
@@ -112,7 +122,7 @@ export function parsePoint(text: string): Required<Point> | undefined {
 export const formatPoint = ({ latitude = 0, longitude = 0 }: Point) =>
   [latitude, longitude].map((n) => Number(n.toFixed(5))).join(', ');
 
-/** A Box is on the map, in px from its middle. */
+/** A Box is a rectangle on the map, in px relative to the center. */
 export type Box = readonly [left: number, top: number, right: number, bottom: number];
 export interface Pin {
   place: Spot;
@@ -121,17 +131,21 @@ export interface Pin {
   named: boolean;
 }
 
-/** So large are a pin and the name beside it, in px. */
+/** The widths of a pin and its label, in px. */
 const size = { pin: 36, name: 150 };
 
-/** aside are the px by which a pin can step aside, the shortest first. There is room for a name between two in a row. */
+/**
+ * aside lists the offsets, in px, to try when a pin overlaps another, smallest first. Horizontal offsets
+ * leave room for a label between pins.
+ */
 const aside = [0, 1, -1, 2, -2]
   .flatMap((row) => [0, -1, 1].map((i) => [i * (size.pin + size.name + 4), row * (size.pin + 4)] as const))
   .sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
 
 /**
- * layoutPins lays places out so that none covers another: exact ones first, and then the larger ones. Those of one area step aside within it.
- * Nothing is in the corners, and no name in the caption.
+ * layoutPins positions pins without overlap, and omits any that don't fit. Exact points take priority,
+ * then places with more members. A pin for an area may shift within that area. Pins and labels avoid
+ * `corners`, and labels also avoid `caption`.
  */
 export function layoutPins(
   places: readonly Spot[],

@@ -1,4 +1,5 @@
-// Whether the person is shown to people nearby. Only this file of the folder is in the first load.
+// Tracks whether the user is visible in Nearby. This is the only file in this directory that is in the
+// initial bundle.
 
 import { computed, effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
@@ -9,12 +10,15 @@ import { outbox, type OutboxItem } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import type { Fix, Stays } from './stays.ts';
 
-/** purpose is the name of the consent. */
+/** purpose identifies the consent to appear in Nearby. */
 export const purpose = 'nearby';
-/** encountersPurpose is that of the consent to encounters. */
+/** encountersPurpose identifies the consent to record encounters. */
 export const encountersPurpose = 'encounters';
 
-/** fresh has the states that were asked for since anything has last happened that can hide the person. Older ones may be over. */
+/**
+ * fresh holds the Nearby.State responses requested since the last event that could have hidden the user.
+ * Older responses may wrongly show the user as visible.
+ */
 const fresh = signal(new WeakSet<object>());
 const doubt = () => {
   fresh.value = new WeakSet();
@@ -26,12 +30,12 @@ effect(() => {
 const events = ['NearbyChanged', 'ConsentWithdrawn', 'AgeChanged'] as const;
 onEvent((event) => {
   if (events.some((type) => type === event.type)) doubt();
-}); // This comes before `mine`, which then asks again.
+}); // Must be registered before `nearby` below, which refetches on the same events.
 
-/** hiding says that the person wants to be hidden, and the server has not answered yet. */
+/** hiding is true while a request to hide the user is pending in the outbox. */
 export const hiding = computed(() => outbox.value.some(ends));
 
-/** nearby is undefined until it is known. */
+/** nearby is the user's visibility state, or undefined until it has loaded. */
 export const nearby = userResource<NearbyStateResponse | undefined>({
   key: 'nearby',
   first: undefined,
@@ -55,33 +59,36 @@ function ends(action: Action) {
 
 export const nearbyEnabled = computed(() => Boolean(nearby.value?.offered));
 
-// When it has answered, the state from before would say again that they are shown.
+// Refetch when a hide request completes. Otherwise the cached state would show the user as visible again.
 effect(() => {
   if (!hiding.value) return;
   doubt();
   return nearby.refresh;
 });
 
-/** reporting says that this device says where they are. Only then is the browser asked without a press. */
+/**
+ * reporting is true while this device is the source of the user's location. Only then may the app read the
+ * location without a click.
+ */
 export const reporting = computed(() =>
   Boolean(connected.value && nearby.value?.here && fresh.value.has(nearby.value)),
 );
 
 effect(() => {
   if (reporting.value) import('./tracking.ts').catch(() => {});
-}); // They stay in the area in which they are shown.
+}); // If tracking fails to load, the user stays visible in their last area.
 
-/** turn grows when a fix that is on its way must no longer be used. */
+/** Incrementing `turn` cancels all in-flight location requests. */
 export const fixes = { turn: 0 };
 
-/** LocalState is what all tabs of a person know together. */
+/** LocalState is the location data that the user's tabs share through localStorage. */
 export interface LocalState {
   stays?: Stays;
-  private?: readonly Fix[]; // Where they are never shown.
-  early?: boolean; // There are only private places, from before the consent. That it is missing does not mean that it was withdrawn.
-  at?: number; // Of the last fix, in Unix milliseconds.
-  said?: string; // The cell that the server has; empty: that is not known.
-  granted?: boolean; // The browser gave the last fix without having to ask.
+  private?: readonly Fix[]; // Private places, where the user is always hidden.
+  early?: boolean; // Private places were saved before consent was given, so a missing consent must not delete them.
+  at?: number; // The time of the last fix, in Unix milliseconds.
+  said?: string; // The last cell that the server acknowledged, or empty if unknown.
+  granted?: boolean; // Whether the geolocation permission was "granted" at the last fix.
 }
 
 export function loadLocalState(): LocalState {
@@ -89,10 +96,10 @@ export function loadLocalState(): LocalState {
     return JSON.parse(savedPlaces.get() ?? '{}') as LocalState;
   } catch {
     return {};
-  } // What is damaged is forgotten.
+  } // Ignore corrupt data.
 }
 
-/** localStateVersion grows when the memory has changed. */
+/** localStateVersion increments whenever the stored LocalState changes. */
 export const localStateVersion = signal(0);
 
 function forgetPlaces() {
@@ -107,12 +114,12 @@ effect(() => {
 onEvent((event) => {
   if (event.type === 'ConsentWithdrawn' && event.body.purpose === purpose) forgetPlaces();
   if (event.type === 'Connected' && savedPlaces.get() && !loadLocalState().early) {
-    // It may have been withdrawn while this page was closed.
+    // Consent may have been withdrawn while the app was closed.
     call('Consents.List', {}).then(
       ({ consents }) => {
         if (!consents?.some((c) => c.purpose === purpose && c.given)) forgetPlaces();
       },
       () => {},
-    ); // The next connection asks again.
+    ); // Retried on reconnect.
   }
 });

@@ -1,10 +1,13 @@
-// What a device remembers, so that it says the same cell each time that its user is at the same place.
-// Fixes wobble: near a border their cell flips, and whoever counts that finds the home. This is the
-// rule of geo/stays.go, and is tested with its vectors.
+// Remembers visited places so the device always reports the same cell for the same place. Without this,
+// location noise near a cell border would flip the reported cell, and an observer could use the flips to
+// pinpoint the user's home. This is a port of geo/stays.go and shares its test vectors.
 
 import { cellToParent, getResolution, greatCircleDistance, latLngToCell } from 'h3-js';
 
-/** A Fix is where the browser says that it is: in degrees, metres and Unix milliseconds. */
+/**
+ * A Fix is a geolocation reading. Coordinates are in degrees, `accuracy` in meters, and `at` in Unix
+ * milliseconds.
+ */
 export interface Fix {
   lat: number;
   lng: number;
@@ -13,8 +16,9 @@ export interface Fix {
 }
 
 /**
- * A Stay is a place, by its first fix and the time of its last one. `fixes` counts those since the device has been there
- * for leastStay. While it is 0, `at` is that of the first fix, and the next place makes the device forget this one.
+ * A Stay is a remembered place, with the coordinates of its first fix and the time of its latest one.
+ * `fixes` starts counting once the device has been there for leastStay. Until then the stay is
+ * provisional: `at` keeps the time of the first fix, and the stay is discarded if the device moves on.
  */
 interface Stay extends Fix {
   cell: string;
@@ -22,35 +26,44 @@ interface Stay extends Fix {
 }
 
 export interface Stays {
-  known?: readonly Stay[]; // The one that was visited last comes last.
-  said?: string; // For the last fix.
+  known?: readonly Stay[]; // Ordered by last visit, oldest first.
+  said?: string; // The cell reported for the latest fix.
 }
 
 const finest = 8;
 const coarsest = 5;
 
-/** samePlace is the distance in metres within which two exact fixes are of one place. */
+/** samePlace is the maximum distance, in meters, at which two accurate fixes are treated as the same place. */
 const samePlace = 250;
-/** farOff is how many times its accuracy a fix may be off. */
+/** farOff is a fix's maximum assumed error, as a multiple of its reported accuracy. */
 const farOff = 3;
-/** mostKept is the distance in metres up to which an exact fix keeps to the cell of a rough one. */
+/**
+ * mostKept is the maximum distance, in meters, at which an accurate fix reuses the cell of an earlier
+ * inaccurate fix.
+ */
 const mostKept = 1000;
-/** sameVisit is how long after the last fix a rough one changes nothing, in ms. */
+/**
+ * sameVisit is the longest gap between two fixes of one visit, in ms. During a visit, a less accurate fix
+ * doesn't change the reported cell.
+ */
 const sameVisit = 3_600_000;
-/** leastStay is how long a device has to be at a place to remember it, in ms. */
+/** leastStay is how long the device must remain at a place before the place is remembered, in ms. */
 const leastStay = 5 * 60_000;
-/** maxStays bounds the places. Those that were not seen for longest go first. */
+/** maxStays limits the number of remembered places. The least recently visited are evicted first. */
 const maxStays = 200;
-/** stayTtl is how long a place is remembered without a visit, in ms. */
+/** stayTtl is how long a place is remembered after the last visit, in ms. */
 const stayTtl = 90 * 86_400_000;
 
-/** sameMark is the distance in metres within which a second private place would add nothing. */
+/** sameMark is the distance, in meters, within which a new private place is ignored as a duplicate. */
 const sameMark = 50;
 
-/** insideMetres is half the width of the smallest cell of a resolution. A fix that is less exact needs a coarser one. */
+/**
+ * insideMetres maps an H3 resolution to half the width of its smallest cell. A fix with a larger accuracy
+ * radius uses a coarser resolution.
+ */
 const insideMetres: Record<number, number> = { 6: 2500, 7: 950, 8: 350 };
 
-/** cellFor returns the cell to tell the server, and what to remember from now on. */
+/** cellFor returns the cell to report for a fix, and the updated stays to store. */
 export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   let res = finest;
   while (res > coarsest && fix.accuracy > insideMetres[res]!) res--;
@@ -67,17 +80,21 @@ export function cellFor(stays: Stays, fix: Fix): [cell: string, next: Stays] {
   return [said, { known: here.fixes > 0 ? next.slice(-maxStays) : next, said }];
 }
 
-/** isPrivate says whether a fix can be at one of the private places. So a rough fix, or a rough place, reaches further. */
+/**
+ * isPrivate reports whether a fix could be at a private place. The match radius grows with the inaccuracy
+ * of both the fix and the place.
+ */
 export const isPrivate = (places: readonly Fix[], fix: Fix) =>
   places.some((place) => metres(place, fix) <= reach(place.accuracy, fix.accuracy));
 
-/** withPrivate returns the private places with that of a fix. */
+/** withPrivate returns `places` with the fix appended, unless the fix duplicates an existing place. */
 export const withPrivate = (places: readonly Fix[], fix: Fix) =>
   places.some((place) => metres(place, fix) <= sameMark) ? places : [...places, fix];
 
 /**
- * placeOf returns the place at which a fix is. A rough fix stays where the last one was, if it can. Otherwise near places
- * and those with many fixes come first. A place does not count if the fix knows much better.
+ * placeOf returns the known place that matches a fix, if any. An inaccurate fix prefers the place of the
+ * current visit (`still`). Otherwise, closer and more often visited places win. Places that are much less
+ * accurate than the fix are skipped.
  */
 function placeOf(known: readonly Stay[], still: Stay | undefined, fix: Fix): Stay | undefined {
   let found: Stay | undefined;
@@ -92,8 +109,9 @@ function placeOf(known: readonly Stay[], still: Stay | undefined, fix: Fix): Sta
 }
 
 /**
- * newCell returns the cell of a new place. A coarse one is the parent of the fine one. If a rougher fix has named a cell
- * here, it is a part of that cell, or else that cell itself.
+ * newCell returns the cell for a new place. Coarse cells are derived as parents of the finest cell. If an
+ * earlier, less accurate fix nearby was assigned a cell that doesn't contain the new one, the earlier cell
+ * is reused.
  */
 function newCell(known: readonly Stay[], fix: Fix, res: number): string {
   const cell = within(latLngToCell(fix.lat, fix.lng, finest), res);
@@ -105,10 +123,13 @@ function newCell(known: readonly Stay[], fix: Fix, res: number): string {
   return kept.at(-1)?.cell ?? cell;
 }
 
-/** within returns the cell of a resolution that contains a cell, or the cell itself if that is no finer. */
+/** within returns the cell's ancestor at resolution `res`, or the cell itself if it is already that coarse. */
 const within = (cell: string, res: number) => (res < getResolution(cell) ? cellToParent(cell, res) : cell);
 
-/** reach returns how many metres apart two fixes of one place can be, by their accuracies. */
+/**
+ * reach returns the maximum distance, in meters, between two fixes of the same place with accuracies `a`
+ * and `b`.
+ */
 const reach = (a: number, b = 0) => Math.max(samePlace, farOff * Math.hypot(a, b));
 
 const metres = (a: Fix, b: Fix) => greatCircleDistance([a.lat, a.lng], [b.lat, b.lng], 'm');

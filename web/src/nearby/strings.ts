@@ -1,4 +1,4 @@
-// The strings of the screen Nearby. They are loaded with it, in the language of the page.
+// Loads the Nearby strings for the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

@@ -1,4 +1,7 @@
-/** parseTags splits what somebody has typed: at commas and semicolons, and where a word begins with #. "C#" stays whole. */
+/**
+ * parseTags splits input into lowercase tags at commas, at semicolons, and before words that start with #.
+ * It doesn't split "C#".
+ */
 export const parseTags = (typed: string): string[] =>
   typed
     .split(/[,;，；、]|\s(?=[#＃])/)

@@ -1,5 +1,6 @@
-// While this device says where the person is, it tells the server when they are in another cell:
-// whichever screen is open. It begins when it is loaded. Browsers give no fix to a page that is not seen.
+// Reports cell changes to the server, from any screen, while this device is the source of the user's
+// location. Importing the module starts tracking. Tracking pauses in background tabs, where browsers
+// provide no location.
 
 import { effect } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -10,27 +11,32 @@ import { setLocationError, hide, locate, permission, sendCell, locationError } f
 import { loadLocalState, reporting } from './state.ts';
 
 /**
- * between is the time from one fix to the next, in ms of the server: its shortest tick. Others would see
- * nothing of more fixes.
+ * between is the interval between fixes, in ms of server time. It matches the server's shortest update
+ * interval, so more frequent fixes would have no visible effect.
  */
 const between = 15 * 60_000;
 
-/** So often the page looks whether a fix is due, in ms of the server. That is also the pause after one that has failed. */
+/**
+ * How often to check whether a fix is due, in ms of server time. This is also the retry delay after a
+ * failed fix.
+ */
 const pollInterval = 60_000;
 
-const due = () => reporting.peek() && Math.abs(Date.now() - (loadLocalState().at ?? 0)) >= toDeviceDelay(between); // A clock can be set back.
+// Math.abs handles a clock that was set back.
+const due = () => reporting.peek() && Math.abs(Date.now() - (loadLocalState().at ?? 0)) >= toDeviceDelay(between);
 
 let locating = false;
 
 async function look() {
   if (!reporting.peek()) return;
   const state = (await permission())?.state;
-  // Some browsers say "prompt" although they give fixes, so that counts only where it was "granted".
+  // Some browsers report "prompt" even though they provide fixes, so treat it as revoked only if the state
+  // was previously "granted".
   if (state === 'denied' || (state === 'prompt' && loadLocalState().granted)) return withdrawn();
   if (locating || document.hidden || !due()) return;
   locating = true;
   try {
-    const cell = await locate(due); // Another tab may be faster.
+    const cell = await locate(due); // Rechecks `due`, in case another tab got a fix first.
     if (cell !== loadLocalState().said) await sendCell(cell, () => call('Nearby.Move', { cell }));
     locationError.value = undefined;
   } catch (no) {
@@ -42,14 +48,14 @@ async function look() {
   }
 }
 
-/** withdrawn hides somebody who no longer lets the page know where they are. */
+/** withdrawn hides the user after the geolocation permission is revoked. */
 function withdrawn() {
   if (!reporting.peek()) return;
   hide();
   explain('withdrawn');
 }
 
-/** explain says why the person is hidden now, on whichever screen they are. */
+/** explain tells the user why they were hidden: inline on the Nearby screen, and with a toast elsewhere. */
 function explain(why: 'withdrawn' | 'private') {
   locationError.value = why;
   if (route.peek().at !== 'nearby')
@@ -58,7 +64,7 @@ function explain(why: 'withdrawn' | 'private') {
         lastError.value = strings.troubles[why];
       },
       () => {},
-    ); // The screen still says it.
+    ); // If the strings fail to load, the Nearby screen still shows the reason.
 }
 
 effect(() => {

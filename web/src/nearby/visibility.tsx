@@ -1,5 +1,5 @@
-// The person shows themselves: first their consent, then the browser's permission, then the server.
-// All of it happens only when they press something.
+// Makes the user visible in Nearby: asks for consent, gets the location from the browser, then calls the
+// server. The flow only ever starts from a click.
 
 import { signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -10,15 +10,18 @@ import { setLocationError, locate, sendCell, locationError } from './locate.ts';
 import { hiding, nearby, purpose } from './state.ts';
 import { strings } from './strings.ts';
 
-/** version is that of the consent for which the words below were written. */
+/** The consent version that the on-screen text describes. */
 const version = 1;
 
-/** busy says what a press is waiting for. */
+/** busy is what the current action is waiting for: the server or a location fix. */
 export const busy = signal<'server' | 'fix' | undefined>(undefined);
 
-/** attempt does what a press asks for, unless another one still waits. */
+/**
+ * attempt runs a user action and stores any failure in locationError. It does nothing if another action is
+ * in progress.
+ */
 export async function attempt(work: () => Promise<unknown>) {
-  if (busy.value || hiding.value) return; // A Hide that waits would undo it.
+  if (busy.value || hiding.value) return; // A pending Nearby.Hide would undo the action.
   locationError.value = undefined;
   if (!connected.value) return setLocationError('offline');
   busy.value = 'server';
@@ -35,7 +38,10 @@ export const show = (minutes: number) =>
     else openSheet(() => <Consent minutes={minutes} />);
   });
 
-/** showAgain says at once where they are, and from this device on. It ends when it would have ended. */
+/**
+ * showAgain reports the current location immediately and makes this device the location source. The expiry
+ * time is unchanged.
+ */
 export const showAgain = () =>
   attempt(() =>
     showHere(
@@ -47,7 +53,10 @@ export const showAgain = () =>
     ),
   );
 
-/** showFor only changes for how long. If their time has just ended, the server misses a cell, and the screen says "hidden". */
+/**
+ * showFor changes only the visibility duration. If visibility has just expired, the server rejects the
+ * request for lacking a cell. That error is ignored, because the screen already shows the user as hidden.
+ */
 export const showFor = (minutes: number) =>
   attempt(() =>
     call('Nearby.Show', { minutes }).catch((no: ApiError) => {
@@ -71,7 +80,7 @@ export function locationErrorMessage(): string {
     (no === 'offline' && connected.value) ||
     ((no === 'withdrawn' || no === 'private') && nearby.value?.area)
   )
-    return ''; // It is over.
+    return ''; // There is no error, or it no longer applies.
   return no === 'notLoaded' ? t.notLoaded : strings.troubles[no];
 }
 

@@ -1,9 +1,10 @@
-// Finds towns by their names in the page, so that the server learns nothing of what is typed. web/towns.mjs writes the list.
+// Searches towns by name on the client, so the query never reaches the server. web/towns.mjs generates the
+// list.
 
 import type { Point } from '../ui/geo.ts';
 import { foldHan, foldText, wordsOf } from '../i18n/search.ts';
 
-/** NamedPoint is a point with the name under which somebody has chosen it. */
+/** NamedPoint is a point and its display name in the place picker. */
 export interface NamedPoint extends Required<Point> {
   name: string;
   country?: string;
@@ -15,10 +16,13 @@ export interface Town extends Required<Point> {
   keys: string[];
 }
 
-/** So many are offered. */
+/** The maximum number of search results. */
 const most = 6;
 
-/** A key has a space before each word. */
+/**
+ * keyOf normalizes a name and puts a space before each word, so a substring search matches only at the
+ * start of a word.
+ */
 const keyOf = (name: string) =>
   ` ${foldText(name)
     .replace(/[^\p{L}\p{N}]+/gu, ' ')
@@ -33,9 +37,13 @@ export const parseTowns = (list: string): Town[] =>
       return { country, latitude: Number(latitude), longitude: Number(longitude), names, keys: names.map(keyOf) };
     });
 
-/** find returns the towns with this name, and then the largest ones with a word that begins so. */
+/**
+ * find returns the towns that match a query: exact matches first, then towns with a word that starts with
+ * the query, largest first.
+ */
 export function find(towns: readonly Town[], typed: string): NamedPoint[] {
-  const sought = keyOf(wordsOf(typed).join(' ')).replace(/(?<=\p{Script=Han}{2})市$/u, ''); // "City", which most names lack.
+  // Strip the suffix 市 ("city"), which most stored names omit.
+  const sought = keyOf(wordsOf(typed).join(' ')).replace(/(?<=\p{Script=Han}{2})市$/u, '');
   if (!sought.trim()) return [];
   return towns
     .flatMap(({ names, keys: stored, ...town }) => {

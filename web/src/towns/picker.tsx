@@ -1,4 +1,4 @@
-// Choosing a place without the browser's location: by the name of a town, or as a point that a map has copied.
+// A place picker that needs no geolocation: the user searches for a town or pastes coordinates.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -11,7 +11,10 @@ import list from './towns.txt?url';
 import { strings } from './strings.ts';
 import './towns.css';
 
-/** towns are loaded at the first letter; null: that has failed, and is tried again at the next. */
+/**
+ * towns is loaded when the user types the first letter. It is null if loading failed, and the next
+ * keystroke retries.
+ */
 const towns = signal<readonly Town[] | null | undefined>(undefined);
 let loading = false;
 
@@ -38,7 +41,7 @@ export const choosePlace = (choose: (place: NamedPoint) => void) =>
     </Sheet>
   ));
 
-/** PlacePicker takes the keyboard if it is the `first` thing in its sheet. */
+/** PlacePicker is a search field for towns and coordinates. Set `first` to autofocus it. */
 export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => void; first?: boolean }) {
   const typed = useSignal('');
   const point = parsePoint(typed.value);
@@ -50,13 +53,13 @@ export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => 
   };
   const enter = (e: KeyboardEvent) => {
     if (e.key !== 'Enter') return;
-    e.preventDefault(); // It may stand in a form.
+    e.preventDefault(); // Don't submit an enclosing form.
     if (found[0]) choose(found[0]);
   };
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (typed.value) box.current!.scrollIntoView({ block: 'nearest' });
-  }, [typed.value, found.length]); // At the end of a form, nobody would see the towns.
+  }, [typed.value, found.length]); // At the bottom of a form, the results would otherwise be off screen.
   const waits = towns.value === undefined && loading;
   return (
     <div class="town-choice" ref={box}>

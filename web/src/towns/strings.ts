@@ -1,4 +1,4 @@
-// The strings for choosing a town. They are loaded with it, in the language of the page.
+// Loads the place picker strings for the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

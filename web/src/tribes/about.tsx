@@ -1,4 +1,4 @@
-// What a tribe says about itself.
+// Renders a tribe's description, tags, location and rules.
 
 import { useSignal } from '@preact/signals';
 import type { GetTribeResponse } from '../api/types.gen.ts';
@@ -10,7 +10,7 @@ import { strings } from './strings.ts';
 
 export function TribeIntro({ tribe }: { tribe: GetTribeResponse }) {
   const { cover, description, tags, home, visibility = 'HIDDEN' } = tribe;
-  const middle = useSignal(''); // The grid is too large to load it unasked.
+  const middle = useSignal(''); // Computing the area's center needs the large H3 library, so wait for a click.
   return (
     <div class="card front">
       {cover && <Cover tribe={tribe} />}
@@ -57,7 +57,7 @@ export function TribeIntro({ tribe }: { tribe: GetTribeResponse }) {
   );
 }
 
-/** TribeRules has a rule for each line. It numbers them itself. */
+/** TribeRules renders each line as a numbered rule, replacing any numbers or bullets that the author typed. */
 export function TribeRules({ rules, most, further }: { rules: string; most?: number; further?: string }) {
   const lines = rules
     .split('\n')

@@ -1,4 +1,4 @@
-// What can be done with a post or a comment.
+// Menus and dialogs for posts and comments.
 
 import { useSignal } from '@preact/signals';
 import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
@@ -26,10 +26,13 @@ import { strings } from './strings.ts';
 
 export type MenuAnchor = ReturnType<typeof menuPosition>;
 
-/** withoutToast is for what the page says by itself if the server refuses it. */
+/**
+ * withoutToast is a no-op rejection handler for outbox requests, whose errors are already shown in a
+ * toast.
+ */
 export const withoutToast = () => {};
 
-/** refocus keeps the keyboard among the posts when what had the focus is deleted. */
+/** refocus moves focus back to the post list after the focused post or comment is deleted. */
 const refocus = () =>
   requestAnimationFrame(() => {
     if (document.activeElement === document.body)
@@ -162,7 +165,7 @@ export function commentMenu(
   ]);
 }
 
-/** askDelete asks a moderator why, and others only whether they are sure. */
+/** askDelete confirms a deletion. Moderators must also enter a reason. */
 function askDelete(title: string, says: string, moderates: boolean, remove: (reason?: string) => Promise<unknown>) {
   if (moderates)
     promptText({
@@ -183,7 +186,10 @@ function copying({ content }: PostItem | CommentItem): MenuItem | false {
   );
 }
 
-/** against has what can be done about somebody else's post or comment, and about them. A page has no moderators, so its reports go to the operator. */
+/**
+ * against returns the report, block and moderation menu items for another user's post or comment. Pages
+ * have no moderators, so their reports go to the operator.
+ */
 function against(
   { conversation_id = 0, page_of }: PostItem,
   { by }: { by?: string },
@@ -204,7 +210,10 @@ function against(
   ];
 }
 
-/** sanctions are what a moderator can do about a member. `alone`: nothing that they have written is at issue. */
+/**
+ * sanctions returns the restrict and ban menu items that `rights` allow. Set `alone` when no content is
+ * involved, so the labels don't say "author".
+ */
 export function sanctions(conversation: number, user: string | undefined, rights: Rights, alone?: boolean): MenuItem[] {
   if (!user) return [];
   const all: (MenuItem | false)[] = [
@@ -223,13 +232,19 @@ export function sanctions(conversation: number, user: string | undefined, rights
   return all.filter((item) => item !== false);
 }
 
-/** copyLink prefers the page that something has on the open web: it needs no account, and other apps can show a preview of it. */
+/**
+ * copyLink copies a link to the clipboard. It prefers the public web page, which needs no account and
+ * supports link previews in other apps.
+ */
 export const copyLink = (to: string, onWeb?: boolean) =>
   void navigator.clipboard.writeText(`${location.origin}${onWeb ? to.slice(1) : location.pathname + to}`).then(() => {
     lastError.value = strings.linkCopied;
   });
 
-/** shareMenu hands on a link, never a copy: the server decides for each reader. */
+/**
+ * shareMenu opens a post's Share menu. It shares a link, never a copy, so the server checks each
+ * recipient's access.
+ */
 export function shareMenu(
   at: MenuAnchor,
   back: HTMLElement,
@@ -261,7 +276,10 @@ export function shareMenu(
 
 type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
 
-/** report asks for a reason. `above`: only the operator gets it. */
+/**
+ * report opens the report form. If `above` is set, the form explains that the report goes to the operator
+ * instead of the moderators.
+ */
 export const report = (what: Omit<SendReportRequest, 'request_id'>, above?: boolean) =>
   openSheet(() => <Report what={what} above={above} />);
 
@@ -331,7 +349,10 @@ interface PromptOptions {
   done: (text: string) => Promise<unknown>;
 }
 
-/** promptText asks for a few words. They stay in the sheet until the server has taken them. */
+/**
+ * promptText opens a sheet with one text field. The sheet stays open until `done` succeeds, so an error
+ * doesn't lose the input.
+ */
 export const promptText = ({ title, says, field, first = '', most, action, optional, done }: PromptOptions) =>
   openSheet(() => {
     const [text, busy, wrong] = [useSignal(first), useSignal(false), useSignal('')];

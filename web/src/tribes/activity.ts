@@ -1,4 +1,5 @@
-// What concerns the person in their tribes. This is part of the first load, for the mark in the rail.
+// The user's activity list. It is in the initial bundle because the navigation rail shows its unread
+// badge.
 
 import type { PostNotice } from '../api/types.gen.ts';
 import { userResource } from '../store/resource.ts';
@@ -10,7 +11,7 @@ interface PostRef {
 }
 export const samePost = (a: PostRef, b: PostRef) => a.conversation_id === b.conversation_id && a.seq === b.seq;
 
-/** unhidden leaves out what is in a tribe or on a page that the person has hidden. */
+/** unhidden filters out items from tribes and pages that the user has hidden. */
 export const unhidden = <T extends PostRef>(all: readonly T[]) =>
   all.filter((one) => !dialog(one.conversation_id!)?.settings?.hidden);
 

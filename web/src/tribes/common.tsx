@@ -1,4 +1,4 @@
-// What the screens of tribes and pages share.
+// Components and helpers shared by the tribe and page screens.
 
 import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -11,33 +11,39 @@ import { route, toChat, toTribe } from '../route.ts';
 import { dialog } from '../store/state.ts';
 import './tribes.css';
 
-/** Rights are what the person may do where a post stands. A stranger has none. */
+/** Rights are the user's permissions in a tribe or page. The list is empty for non-members. */
 export type Rights = readonly RightKind[];
 
-/** media are the types of files that they can put into a post. */
+/** media returns the MIME types that the user may attach to a post, for the file picker. */
 export const media = (rights: Rights) => (rights.includes('SEND_VIDEOS') ? 'image/*,video/*' : 'image/*');
 
 const inFeed = () => route.value.at === 'tribes' && (route.value.path[0] ?? 'feed') === 'feed';
 
-/** toPost is the address of a post. In the feed it opens above the others, and that of a page which the person follows beside their chats. */
+/**
+ * toPost returns a post's URL. From the feed, the post opens over the feed. Elsewhere, posts on followed
+ * pages open in the Chats tab, and other posts in the Tribes tab.
+ */
 export const toPost = ({ conversation_id = 0, seq = 0 }: PostItem) =>
   inFeed()
     ? toTribe('feed', conversation_id, seq)
     : (dialog(conversation_id)?.info?.page_of ? toChat : toTribe)(conversation_id, seq);
 
-/** toList is where an open post leads back to. */
+/** toList returns the URL for an open post's Back button. */
 export const toList = (item: PostItem) => (inFeed() ? toTribe('feed') : toWall(item));
 
-/** toWall is the address of the posts among which a post stands, or of those with a hashtag. */
+/** toWall returns the URL of the tribe or page that contains a post, optionally filtered by hashtag. */
 export function toWall({ conversation_id = 0, page_of }: PostItem, tag?: string): string {
   if (!page_of) return tag ? toTribe(conversation_id, 'tag', tag) : toTribe(conversation_id);
   return tag ? toTribe('of', page_of, tag) : dialog(conversation_id) ? toChat(conversation_id) : toTribe('of', page_of);
 }
 
-/** errorMessage is what the server has said, as a sentence of its own. */
+/** errorMessage capitalizes the first letter of a message for display. */
 export const errorMessage = (said: string) => said.replace(/^./u, (first) => first.toUpperCase());
 
-/** makeTabbable lets Tab stop at all that is in a post. In a chat the same links and buttons are reached by arrows. */
+/**
+ * makeTabbable adds every link and button in a post to the tab order. These components default to tabindex
+ * -1 because chats navigate them with the arrow keys.
+ */
 export const makeTabbable = {
   onFocusIn({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }) {
     for (const el of currentTarget.querySelectorAll<HTMLElement>(':is(a, button)[tabindex="-1"]:not([aria-hidden])'))
@@ -63,7 +69,10 @@ export function TribeAvatar({ tribe, size }: { tribe: CoverInfo; size?: number }
   );
 }
 
-/** Cover shows `instead` if there is one: an image that is still on this device. */
+/**
+ * Cover shows a tribe's cover image. `instead` overrides it with the URL of a local image that hasn't been
+ * uploaded yet.
+ */
 export function Cover({
   tribe,
   instead,
@@ -82,7 +91,10 @@ export function Cover({
   );
 }
 
-/** AuthorAvatar is the face of an author. The keyboard has their name for the same. */
+/**
+ * AuthorAvatar opens the author's profile on click. It is left out of the tab order because the author's
+ * name does the same.
+ */
 export const AuthorAvatar = ({ id = '', size }: { id?: string; size: number }) => (
   <button
     class="whose"
@@ -115,7 +127,7 @@ export const EmptyState = ({
   </div>
 );
 
-/** LoadMore ends a list, and asks for more when it comes near the screen. */
+/** LoadMore is an infinite scroll sentinel. It calls `more` when it nears the viewport. */
 export function LoadMore({
   page,
   more,
@@ -144,7 +156,10 @@ export function LoadMore({
   return <div class="edge-of" ref={end} />;
 }
 
-/** keepFocus gives the keyboard a place when the link or the button that had it is gone. Of those that fit, some are only shown on phones. */
+/**
+ * keepFocus focuses an element matching `selector` if the focused element was removed. It tries each match
+ * in turn, because some are visible only on phones.
+ */
 export const keepFocus = (selector: string) =>
   void requestAnimationFrame(() => {
     for (const el of document.querySelectorAll<HTMLElement>(selector))

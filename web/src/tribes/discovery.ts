@@ -1,4 +1,5 @@
-// Whether this server has discovery. It asks for the consents of discovery only if it has.
+// Detects whether discovery is enabled. The server lists the `listed_page` consent purpose only when it
+// is.
 
 import { computed } from '@preact/signals';
 import { purposes } from '../translate/state.ts';

@@ -1,4 +1,4 @@
-// Writing a post, and changing one. Who will see it is said before it is published.
+// The editor for new and existing posts. It shows a post's audience before the user publishes.
 
 import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -28,7 +28,7 @@ import { readersOf, textOf } from './post.tsx';
 import { withHashtags } from './tags.ts';
 import { strings } from './strings.ts';
 
-/** What the server takes. */
+/** These match the server's limits. */
 const [longest, maxImages, mostChosen] = [5000, 9, 100];
 
 interface Draft extends RichText {
@@ -43,7 +43,10 @@ const blank: Draft = { text: '', images: [], readers: { kind: 'MEMBERS' } };
 
 const drafts = new Map<number, Promise<Signal<Draft>>>();
 
-/** begun is what was written and not published. The device keeps it with its readers; its images last only as long as the page. */
+/**
+ * begun loads a conversation's post draft and saves it to the device on every change. The audience is
+ * saved with it, but attached images are lost on reload.
+ */
 async function begun(conversation: number) {
   const key = `post:${conversation}`;
   const draft = signal({ ...blank, ...(await load<Draft>(key)).get(key) });
@@ -63,13 +66,14 @@ export async function openPostEditor(d: Dialog, rights: Rights, { files = [], po
   const id = d.conversation_id!;
   if (!drafts.has(id)) drafts.set(id, begun(id));
   const draft = await drafts.get(id)!;
-  const kept = files.length || !draft.value.poll?.question.trim() ? undefined : draft.value.poll; // A poll without a question was not meant.
+  // Discard a draft poll that has no question.
+  const kept = files.length || !draft.value.poll?.question.trim() ? undefined : draft.value.poll;
   draft.value = { ...draft.value, poll: poll ? (draft.value.poll ?? emptyPoll) : kept };
   void addImages(draft, rights, files);
   openSheet(() => <PostEditor dialog={d} rights={rights} draft={draft} />);
 }
 
-/** Films count as images here, for those who may send them. */
+/** addImages attaches images to the draft. It also accepts videos if the user has the SEND_VIDEOS right. */
 async function addImages(draft: Signal<Draft>, rights: Rights, files: File[]) {
   const all = await Promise.all(files.slice(0, maxImages + 1).map(inspectFile));
   const videos = rights.includes('SEND_VIDEOS');
@@ -86,7 +90,7 @@ async function addImages(draft: Signal<Draft>, rights: Rights, files: File[]) {
   draft.value = { ...draft.value, images: images.slice(0, maxImages), wrong };
 }
 
-/** addressOf lets people leave out the beginning of a link. */
+/** addressOf prepends "https://" to a URL that has no scheme. */
 const addressOf = (typed = '') =>
   !typed.trim() || /^\w+:/.test(typed.trim()) ? typed.trim() : `https://${typed.trim()}`;
 
@@ -116,7 +120,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
         content: { post: { ...said, items: images.map((p) => asItem(p, add)) } },
       }));
     closeSheet();
-    draft.value = poll ? { ...draft.value, poll: undefined } : blank; // What was written before the poll is not lost.
+    draft.value = poll ? { ...draft.value, poll: undefined } : blank; // After publishing a poll, keep the text draft.
   };
   const mayAdd = !poll && rights.includes('SEND_IMAGES');
   const taken = (e: Event, data: DataTransfer | null) => {
@@ -247,7 +251,10 @@ function Preview({ of: { file, kind, poster, duration_ms }, remove }: { of: Pick
   );
 }
 
-/** Audience chooses who sees a post, and says what that means. Who cannot post any more can still keep a post to themselves. */
+/**
+ * Audience selects who can see a post and explains the selection. A user who can no longer post can still
+ * choose "Only you".
+ */
 export function Audience({
   conversation: conversation_id,
   page,
@@ -291,7 +298,10 @@ export function Audience({
   );
 }
 
-/** ReaderPicker offers members as an @ does, because only they can be chosen. */
+/**
+ * ReaderPicker selects specific users as a post's audience. Only members are eligible, so it reuses the
+ * @mention search.
+ */
 function ReaderPicker({
   conversation,
   ids,
@@ -362,7 +372,10 @@ function ReaderPicker({
   );
 }
 
-/** edit changes the words of a post. They come back if the server refuses. */
+/**
+ * edit opens the editor for a post's text. If the server rejects the edit, the editor reopens with the
+ * user's changes.
+ */
 export function edit(item: PostItem, renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content: old = {} } = item;
   const { text = '', entities } = textOf(old);
@@ -408,7 +421,7 @@ export const changeReaders = (
     const submit = (e: Event) => {
       e.preventDefault();
       closeSheet();
-      enqueue('Posts.Change', { conversation_id, seq, readers: readers.value }).then(renew, () => {}); // The page shows the server's sentence.
+      enqueue('Posts.Change', { conversation_id, seq, readers: readers.value }).then(renew, () => {}); // The outbox shows the error in a toast.
     };
     return (
       <Sheet title={strings.changeReaders}>

@@ -1,4 +1,5 @@
-// All that a reported message says and carries, for moderators. Addresses are written out, and lead nowhere by a slip of the finger.
+// Shows moderators the full text and attachments of a reported message. URLs are rendered as plain text,
+// so they can't be opened by accident.
 
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 import { itemsOf } from '../files/content.ts';
@@ -21,7 +22,8 @@ export function Evidence({
   by?: string;
   at: number;
 }) {
-  const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message; // Without a seq, files come from the case.
+  // With seq 0, files are fetched from the report's copy.
+  const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message;
   const { texts, addresses } = extractText(content);
   const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] =>
     part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],

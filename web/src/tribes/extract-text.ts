@@ -1,4 +1,5 @@
-// The words and addresses of a message, also those that its bubble does not show. The console uses this, too.
+// Extracts all text, URLs and contact details from a message, including any that its bubble hides. The
+// console also uses this module.
 
 import type { Content } from '../api/types.gen.ts';
 import { captionOf, itemsOf } from '../files/content.ts';
@@ -21,7 +22,7 @@ export function extractText(c: Content) {
       c.contact?.name,
       c.custom?.data,
     ]),
-    // A character that turns the writing around could make an address look like another.
+    // Escape invisible format characters, because a bidi override could disguise a URL.
     addresses: some([...hidden, link?.url, point, c.contact?.phone, c.contact?.user_id]).map((address) =>
       address.replace(/\p{Cf}/gu, encodeURIComponent),
     ),

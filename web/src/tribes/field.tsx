@@ -1,4 +1,4 @@
-// A field for a post or a comment, in which an @ offers the members of the tribe.
+// The text field for posts and comments, with @mention autocomplete for tribe members.
 
 import type { Signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';

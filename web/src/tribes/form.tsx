@@ -1,4 +1,4 @@
-// Founding a tribe, and changing what it says about itself: the same form.
+// The form for creating or editing a tribe.
 
 import { useSignal } from '@preact/signals';
 import { connected, type ApiError } from '../api/socket.ts';
@@ -23,13 +23,13 @@ import { strings } from './strings.ts';
 export const createTribe = () => openSheet(() => <Form />);
 export const editTribe = (tribe: GetTribeResponse) => openSheet(() => <Form old={tribe} />);
 
-/** What the server takes. */
+/** These match the server's limits. */
 const longest = { name: 100, description: 1000, announcement: 512, tags: 320, question: 300, rules: 4000 };
 
 const visibilities = ['PUBLIC', 'LISTED', 'HIDDEN'] as const;
 type Visibility = (typeof visibilities)[number];
 
-/** joinRules are the ways in that fit a visibility, the usual one first. */
+/** joinRules lists the join rules allowed for each visibility. The first is the default. */
 const joinRules: Record<Visibility, Exclude<JoinRule, 'JOIN_RULE_UNSPECIFIED'>[]> = {
   PUBLIC: ['OPEN', 'BY_REQUEST', 'INVITED'],
   LISTED: ['BY_REQUEST', 'INVITED'],
@@ -59,7 +59,10 @@ const fieldsOf = ({
 });
 type Fields = ReturnType<typeof fieldsOf>;
 
-/** save sends only what was changed, because the rights for the fields differ, and somebody else may have changed others. */
+/**
+ * save creates or updates a tribe and returns its ID. An update sends only modified fields, because fields
+ * require different rights and another admin may have edited the rest.
+ */
 async function save(
   old: GetTribeResponse | undefined,
   { announcement, ...now }: Fields,
@@ -94,7 +97,7 @@ async function save(
 
 function Form({ old }: { old?: GetTribeResponse }) {
   const fields = useSignal(fieldsOf(old));
-  const cover = useSignal<File | null | undefined>(undefined); // null: the old one goes.
+  const cover = useSignal<File | null | undefined>(undefined); // null removes the current cover.
   const [busy, locating, wrong] = [useSignal(false), useSignal(false), useSignal('')];
   const now = fields.value;
   const set = (what: Partial<Fields>) => {
@@ -121,7 +124,7 @@ function Form({ old }: { old?: GetTribeResponse }) {
     locating.value = on;
     if (!on) return set({ home: '' });
     const home = await import('./home-area.ts').then((m) => m.homeArea(point)).catch(() => '');
-    if (!locating.value) return; // They have turned it off meanwhile.
+    if (!locating.value) return; // The user turned the switch off while we were locating.
     set({ home });
     [locating.value, wrong.value] = [false, home ? '' : strings.noFix];
   };

@@ -1,4 +1,5 @@
-// The images of a post. Their room is there before this is loaded.
+// A post's image gallery. The post reserves space for it, so the layout doesn't shift when this module
+// loads.
 
 import { itemsOf } from '../files/content.ts';
 import type { AttachmentProps } from '../files/frame.tsx';

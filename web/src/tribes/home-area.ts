@@ -1,4 +1,5 @@
-// The home area of a tribe is a cell of the grid, about 7 km across. The point that chooses it stays in the browser.
+// A tribe's home area is an H3 cell about 7 km wide. The coordinates used to select it never leave the
+// browser.
 
 import { cellToLatLng, cellToParent, latLngToCell } from 'h3-js';
 import type { Point } from '../ui/geo.ts';
@@ -6,13 +7,19 @@ import { position } from '../nearby/locate.ts';
 
 const resolution = 6;
 
-/** homeArea is the area of a point, or else that in which this device is. It throws if the browser does not say. */
+/**
+ * homeArea returns the cell that contains `point`, which defaults to the device's location. It throws if
+ * the location is unavailable.
+ */
 export async function homeArea(point?: Required<Point>): Promise<string> {
   const { latitude, longitude } = point ?? (await position());
   return latLngToCell(latitude, longitude, resolution);
 }
 
-/** district is the larger area around it, by which tribes, events and pages are found. */
+/**
+ * district returns the parent cell of a point's home area. Discovery searches tribes, meetups and pages by
+ * district.
+ */
 export const district = async (point?: Required<Point>) => cellToParent(await homeArea(point), resolution - 1);
 
 export const formatCenter = (cell: string) =>

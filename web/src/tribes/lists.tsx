@@ -1,5 +1,5 @@
-// The person's own lists: what has happened at their posts, their favourites, and what they have looked at.
-// None has a copy of a post, so each is asked for, and may be refused by now.
+// The user's personal lists: activity, events, favorites and viewing history. The lists store only
+// references, so each post is fetched separately and may no longer be accessible.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -49,7 +49,7 @@ export function OwnList({ list }: { list: List }) {
 
 const Events = () => <Lazy load={() => import('../meetups/lists.tsx')} what="MyEvents" />;
 
-/** So many are shown at first, and so many more at each tap. */
+/** The number of items shown initially and added by each tap on "More". */
 const page = 20;
 
 function useSome<T>(all: readonly T[]) {
@@ -150,7 +150,10 @@ function Notice({ notice }: { notice: PostNotice }) {
   );
 }
 
-/** TribeNotice leads to the part of a tribe in which something waits. */
+/**
+ * TribeNotice is an activity item about a tribe. It links to the tab that needs attention, such as reports
+ * or join requests.
+ */
 function TribeNotice({
   notice: { conversation_id = 0, why, at, unread },
   title,
@@ -188,7 +191,7 @@ function TribeNotice({
   );
 }
 
-/** PostRow is a post in one row. It leads to one of its comments, if that is given. */
+/** PostRow is a one-row preview that links to a post, or to `comment` if set. */
 function PostRow({
   of,
   comment,

@@ -1,4 +1,4 @@
-// The parts of a tribe besides its posts, and what members and moderators do there.
+// A tribe's secondary tabs, such as members, chats, reports and settings, and their actions.
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
@@ -45,7 +45,8 @@ export function TribeTab({ part, ...props }: Props & { part: Tab }) {
     settings: Settings,
   }[part];
   const { conversation_id } = props.tribe;
-  // To look at what waits is to have seen its notice, so that the next one rings.
+  // Opening the Reports or Members tab marks its notice as seen, so the next report or join request
+  // triggers a new notification.
   const waits = activity.value.some(
     (n) =>
       n.unread &&
@@ -220,7 +221,7 @@ function Chats({ tribe, renew }: Props) {
   );
 }
 
-/** Reports has the open cases, the oldest first. */
+/** Reports lists the open cases, oldest first. */
 function Reports({ tribe, renew }: Props) {
   const { conversation_id } = tribe;
   const { list, again, more } = usePagedQuery(

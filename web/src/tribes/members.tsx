@@ -1,4 +1,4 @@
-// Who is in a tribe, with all that moderators have for that in a group.
+// A tribe's Members tab. It reuses the member list and moderation tools from groups.
 
 import { MemberTabs } from '../groups/member-tabs.tsx';
 import { useGroup } from '../groups/group.ts';

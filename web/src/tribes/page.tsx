@@ -1,4 +1,4 @@
-// A person's page is a tribe of one author: it has the same posts, under their name.
+// A user's page. It works like a tribe with a single author, and uses the same post components.
 
 import { useEffect } from 'preact/hooks';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
@@ -34,7 +34,10 @@ const owners: Rights = [
 ];
 const followers: Rights = ['REACT'];
 
-/** PageInChats is what the address of a chat shows for a page. That of a tribe leads on to the tribe. */
+/**
+ * PageInChats renders a page that was opened through a chat URL. If the conversation is a tribe, it
+ * redirects to the tribe's screen.
+ */
 export function PageInChats({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   const [id, of] = [d.conversation_id!, d.info?.page_of];
   useEffect(() => {

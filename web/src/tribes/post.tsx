@@ -1,4 +1,4 @@
-// One post: who wrote it, for whom, what it says, and what people think of it.
+// Renders a post: its author, audience, content, likes and latest comments.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -31,12 +31,19 @@ import { Translation } from './translation.tsx';
 import { useViewTracking } from './views.ts';
 import { strings } from './strings.ts';
 
-/** usePost keeps a post up to date. `listed` is how a list has it; then the list sees to who may read it. */
+/**
+ * usePost returns a post and refetches it when it changes. If `listed` supplies the post from a list, the
+ * list handles visibility changes.
+ */
 export function usePost(conversation_id: number, seq: number, listed?: PostItem) {
   const [now, ask] = useQuery(
     async () => (await call('Posts.Get', { conversation_id, seq })).post!,
     (event) => {
-      const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large; // Only pages tell of likes, and on a large one thousands would ask at each.
+      /**
+       * Only pages send Reacted events. Ignore them on large pages, where each like would make thousands
+       * of clients refetch.
+       */
+      const liked = event.type === 'Reacted' && !dialog(conversation_id)?.info?.large;
       const about =
         event.conversation === conversation_id &&
         (liked || ['MessageEdited', 'MessageRevoked', 'PostChanged'].includes(event.type));
@@ -49,7 +56,7 @@ export function usePost(conversation_id: number, seq: number, listed?: PostItem)
   const was = useRef(listed);
   useLayoutEffect(() => {
     if (listed) now.value = listed;
-    else if (was.current) void ask(); // A pinned one stays on the screen when the list has dropped it.
+    else if (was.current) void ask(); // A pinned post stays on screen after it leaves the list, so recheck it.
     was.current = listed;
   }, [listed]);
   return [now, ask] as const;
@@ -65,7 +72,7 @@ export const icons: Record<ReadersKind, IconName> = {
   ONLY_ME: 'lock',
 };
 
-/** readersOf names the members of a page as what they are: followers. */
+/** readersOf returns the label key for a post's audience. On a page, MEMBERS is labeled FOLLOWERS. */
 export const readersOf = (kind: ReadersKind | undefined, page: unknown) =>
   !kind || kind === 'KIND_UNSPECIFIED' || kind === 'MEMBERS' ? (page ? 'FOLLOWERS' : 'MEMBERS') : kind;
 
@@ -78,9 +85,9 @@ interface PostProps {
   renew: () => Promise<void>;
   rights?: Rights;
   pinned?: boolean;
-  away?: boolean; // It stands among the posts of other tribes, so it says where it is from.
-  looked?: () => void; // It has been on the screen for a moment.
-  children?: ComponentChildren; // Its comments, if it is open.
+  away?: boolean; // Show the tribe's name, for lists that span several tribes.
+  looked?: () => void; // Called once the post has been on screen long enough to count as viewed.
+  children?: ComponentChildren; // The comments section, if the post is open.
 }
 
 export function Post({ item, renew, rights, pinned, away, looked, children }: PostProps) {
@@ -154,7 +161,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Po
   );
 }
 
-/** PostLoader is a post that asks for itself. It is gone when the person may not read it any more. */
+/** PostLoader fetches and renders a post. If the user can't access the post, it renders `instead`. */
 export function PostLoader({
   conversation,
   seq,
@@ -172,12 +179,12 @@ export function PostLoader({
   const [{ value: item }, renew] = usePost(conversation, seq, listed);
   useEffect(() => {
     if (closed === seq) void renew();
-  }, [closed]); // Its comments were open.
+  }, [closed]); // Refresh the comment summary when the user returns from the open post.
   const noticed = activity.value.find((n) => n.unread && samePost(n, { conversation_id: conversation, seq }))?.at;
   const known = useRef(noticed).current;
   useEffect(() => {
     if (noticed && noticed !== known) void renew();
-  }, [noticed]); // Somebody has answered the person.
+  }, [noticed]); // Refetch when a new notice, such as a reply, arrives for this post.
   return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? instead : null;
 }
 
@@ -229,7 +236,7 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
 const gallery = () => import('./gallery.tsx');
 const meetup = () => import('../meetups/card.tsx');
 
-/** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
+/** Body renders the content of a post or comment. Long text is collapsed unless `whole` is set. */
 export function Body({
   item,
   whole,
@@ -313,7 +320,7 @@ export function Body({
   );
 }
 
-/** ratios are those of the whole gallery, by the number of its images. */
+/** ratios holds the gallery's aspect ratio, indexed by the number of images. */
 export const ratios = [0, 0, 2.2, 2.15, 1.5, 1.6, 1.7, 1.15, 1.15, 1.15];
 
 export function Collapsible({ whole, children }: { whole?: boolean; children: ComponentChildren }) {
@@ -344,7 +351,7 @@ export function Collapsible({ whole, children }: { whole?: boolean; children: Co
 /** heart is the reaction that the server counts as a like. */
 const heart = '❤️';
 
-/** Like shows the person's own at once, also while it is on its way. */
+/** Like is the like button. It updates optimistically while the request is pending. */
 export function Like({
   conversation: conversation_id,
   item,
@@ -358,7 +365,7 @@ export function Like({
   may: boolean;
   small?: boolean;
 }) {
-  const sent = useSignal<boolean | undefined>(undefined); // Until the server has said how many there are now.
+  const sent = useSignal<boolean | undefined>(undefined); // The optimistic state, shown until the count is refetched.
   const sending = pending('Reactions.React', conversation_id).findLast((s) => s.request.seq === item.seq);
   const liked = sending ? Boolean(sending.request.emoji?.length) : (sent.value ?? Boolean(item.liked));
   const likes = Math.max(0, (item.likes ?? 0) + Number(liked) - Number(Boolean(item.liked)));
@@ -367,7 +374,7 @@ export function Like({
     await enqueue('Reactions.React', { conversation_id, seq: item.seq!, emoji: liked ? [] : [heart] }).then(
       renew,
       () => {},
-    ); // The page shows the server's sentence.
+    ); // The outbox shows the error in a toast.
     sent.value = undefined;
   };
   return (
@@ -384,7 +391,7 @@ export function Like({
   );
 }
 
-/** CommentSummary has the latest comments, and leads to the others. */
+/** CommentSummary shows a post's latest comments and a link to the rest. */
 function CommentSummary({ item }: { item: PostItem }) {
   const { latest = [], comments = 0 } = item;
   if (!latest.length) return null;
@@ -416,7 +423,7 @@ function CommentSummary({ item }: { item: PostItem }) {
   );
 }
 
-/** UnsentPost is a post that the server does not have yet, or does not want. */
+/** UnsentPost renders a post that is still sending or was rejected. */
 export function UnsentPost({ sending, page }: { sending: OutboxItem<'Messages.Send'>; page?: string }) {
   const { conversation_id, content, readers } = sending.request;
   const item = { conversation_id, by: me.value, content, readers, page_of: page };
@@ -429,7 +436,10 @@ export function UnsentPost({ sending, page }: { sending: OutboxItem<'Messages.Se
   );
 }
 
-/** FailedItems is what was refused where the person cannot look any more, such as a comment on a post that has gone. No words are lost. */
+/**
+ * FailedItems shows rejected posts and comments whose destination is no longer accessible, such as a
+ * comment on a deleted post, so the user can recover the text.
+ */
 export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>[] }) => (
   <>
     {all
@@ -443,7 +453,7 @@ export const FailedItems = ({ all }: { all: readonly OutboxItem<'Messages.Send'>
   </>
 );
 
-/** SendStatus says how something stands that is on its way, and what can be done about it. */
+/** SendStatus shows an outbox item's status, with buttons to retry, copy or discard it. */
 export function SendStatus({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const {
     id,

@@ -1,5 +1,5 @@
-// What tribes show is asked for and never kept on the device: the server decides at each reading
-// who may see it. These hooks ask, and ask again when an event says that the answer may be another.
+// Hooks that fetch tribe content and refetch it when an event makes it stale. The content is never stored
+// on the device, because the server checks access on every read.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -12,14 +12,17 @@ import { invalidate, onEvent, type SyncEvent } from '../store/sync.ts';
 
 type StaleCheck = (event: SyncEvent) => unknown;
 
-/** useEvents tells of every event while a screen is open. */
+/** useEvents calls `what` for every sync event while the component is mounted. */
 export function useEvents(what: (event: SyncEvent) => void) {
   const latest = useRef(what);
   latest.current = what;
   useEffect(() => onEvent((event) => latest.current(event)), []);
 }
 
-/** useNewPosts tells of each seq at which there may be a new post. In a flood it tells only of the last few. */
+/**
+ * useNewPosts calls `what` for each event that may be a new post in a conversation matching `among`.
+ * During a burst, it reports only the last few.
+ */
 export const useNewPosts = (
   among: (conversation: number) => unknown,
   what: (where: { conversation_id: number; seq: number }) => void,
@@ -32,12 +35,15 @@ export const useNewPosts = (
     );
   });
 
-/** A server that was too busy to answer is left alone for so many ms. */
+/** The retry delay after a transient error, in ms. */
 const askAgain = 3000;
 
 /**
- * useQuery returns an answer: undefined until there is one, and null if the server refuses. One question is on its way at a
- * time, so a late answer never replaces a newer one. What it asks must not change: give its component a key.
+ * useQuery runs `ask` and returns a signal with the result, plus a function to refetch. The result is
+ * undefined while loading and null after a permanent error. Requests run one at a time, so a slow response
+ * never overwrites a newer one.
+ *
+ * Changing `ask` doesn't trigger a refetch. To query something else, remount the component with a new key.
  */
 export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, stale: StaleCheck, first?: T) {
   const answer = useSignal<T | null | undefined>(first);
@@ -70,10 +76,13 @@ export function useQuery<T>(ask: (last: T | null | undefined) => Promise<T>, sta
   return [answer, again] as const;
 }
 
-/** A list that is asked for again is cut to so many pages. The others come back as the person reads on. */
+/** The maximum number of pages that a refetch reloads. Later pages load again as the user scrolls. */
 const renewed = 10;
 
-/** usePagedQuery is useQuery for a list in pages. Of the rest of a page it has the latest. Items differ by their seq, or by `keyOf`. */
+/**
+ * usePagedQuery is useQuery for paginated lists. `list.items` holds the items of all loaded pages,
+ * deduplicated by `keyOf` (seq by default). `list.page` is the latest response.
+ */
 export function usePagedQuery<P extends { cursor?: string }, T extends object>(
   ask: (cursor: string) => Promise<P>,
   itemsOf: (page: P) => T[] | undefined,
@@ -118,7 +127,7 @@ export function usePagedQuery<P extends { cursor?: string }, T extends object>(
   };
 }
 
-/** affectsVisibility says whether an event may change what the person can read in a conversation. */
+/** affectsVisibility reports whether an event may change what the user can read in a conversation. */
 export function affectsVisibility(event: SyncEvent, conversation: number | undefined): boolean {
   if (event.type === 'DialogJoined' || event.type === 'DialogLeft') return event.body.conversation_id === conversation;
   if (['PersonBlocked', 'PersonUnblocked', 'FriendChanged'].includes(event.type)) return true;
@@ -141,8 +150,11 @@ export function affectsVisibility(event: SyncEvent, conversation: number | undef
 }
 
 /**
- * useAuthors notices that somebody whose words are on the screen may have blocked the person. No event says so, but their card then
- * shows less. In an open tribe that takes an image or a bio. In a large one members see nothing of each other that could go, so no cards are followed there.
+ * useAuthors refetches a conversation's content when a displayed author may have blocked the user. Blocked
+ * users get no event, so the hook watches for fields disappearing from the author's card.
+ *
+ * In an open tribe, this works only if the author has an avatar or bio. In a large tribe, members' cards
+ * have no such fields to lose, so the hook doesn't subscribe to them.
  */
 export function useAuthors(conversation: number, authors: readonly { by?: string }[]) {
   const ids = [...new Set(authors.flatMap(({ by }) => (by && by !== me.value ? by : [])))];
@@ -166,7 +178,10 @@ export function useAuthors(conversation: number, authors: readonly { by?: string
   }, [[...shown].join()]);
 }
 
-/** usePendingItems returns what is on its way, and what has just arrived until the list has it, so that nothing blinks. */
+/**
+ * usePendingItems returns the outbox items to display. It keeps each sent item until the list has been
+ * refetched, to avoid flicker.
+ */
 export function usePendingItems<S extends Pick<OutboxItem, 'id'>>(
   sending: readonly S[],
   again: () => Promise<void>,

@@ -1,4 +1,5 @@
-// A post that somebody has shared in a chat. The message has only its address, and each reader asks for it.
+// The preview of a post shared in a chat. The message holds only a reference, so each recipient fetches
+// the post.
 
 import type { SharedPost as Address } from '../api/types.gen.ts';
 import { itemsOf } from '../files/content.ts';

@@ -1,11 +1,11 @@
-// What belongs to the person alone: their tribes, their favourites, and what they have looked at.
+// Per-user state: joined tribes, favorites and viewing history.
 
 import { call } from '../api/socket.ts';
 import type { Favourite, TribeCard } from '../api/types.gen.ts';
 import { fetchAllPages, userResource } from '../store/resource.ts';
 import { samePost } from './activity.ts';
 
-/** cards have what the dialogs of tribes lack: their covers. */
+/** cards lists the user's tribes with their cover images, which dialogs don't include. */
 export const cards = userResource<readonly TribeCard[]>({
   key: 'tribes',
   first: [],
@@ -28,6 +28,6 @@ export const favourites = userResource<readonly Favourite[]>({
       : there,
 });
 
-/** recordVisit records that the person has opened a tribe or a post. Nothing is recorded later for a visit without a connection. */
+/** recordVisit adds a tribe or post to the user's viewing history. Offline visits are not recorded. */
 export const recordVisit = (conversation_id: number, seq = 0) =>
   void call('Browsing.Record', { conversation_id, seq }).catch(() => {});

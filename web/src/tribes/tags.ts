@@ -1,17 +1,20 @@
-// The hashtags in what somebody has written.
+// Detects hashtags in post text.
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
 import type { RichText } from '../messages/entities.ts';
 import { spansOf } from '../messages/spans.ts';
 
-/** The server takes so many in one post. Further ones stay plain text. */
+/** The server's limit on hashtags per post. Any extra hashtags are sent as plain text. */
 const most = 10;
 
-/** A hashtag has a letter. It cannot start inside a word, except in scripts that need no spaces. */
+/**
+ * A hashtag must contain a letter. It can't start in the middle of a word, except in scripts written
+ * without spaces.
+ */
 const hashtag =
   /(?:(?<![\p{L}\p{N}_&/#])|(?<=[\p{sc=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]))[#＃](?=[\p{N}_]*\p{L})[\p{L}\p{M}\p{N}_]{1,64}/gu;
 
-/** withHashtags is a text as it is sent, with its hashtags marked. What is part of a link or a name is none. */
+/** withHashtags converts a draft to a Text with hashtag entities. It ignores a # inside a link or mention. */
 export function withHashtags({ text, marks = [] }: RichText): Text {
   const others = marks.filter((mark) => mark.type !== 'hashtag');
   const taken = spansOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');

@@ -1,4 +1,5 @@
-// A post that is open, with its comments in two levels. They are live only here.
+// An open post with its comments and one level of replies. This is the only view where comments update
+// live.
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -25,10 +26,10 @@ import { authorOf, Body, SendStatus, Like, AuthorName, Post, FailedItems, textOf
 import { Translation } from './translation.tsx';
 import { strings } from './strings.ts';
 
-/** What the server takes, unless it is told otherwise. */
+/** The server's default limit on comment length, in characters. */
 const longest = 1000;
 const page = 50;
-/** Under a post with no more comments than this, all replies are shown. */
+/** Replies are expanded automatically if the post has at most this many comments. */
 const few = 30;
 
 type Order = Exclude<NonNullable<ListCommentsRequest['order']>, 'ORDER_UNSPECIFIED'>;
@@ -39,22 +40,22 @@ interface CommentDraft extends RichText {
   edits?: CommentItem;
 }
 
-/** ThreadContext is what all comments on one post share. */
+/** ThreadContext is the state shared by all comments on a post. */
 export interface ThreadContext {
   item: PostItem;
   thread: number;
   rights?: Rights;
   begun: Signal<CommentDraft>;
-  heard: Signal<number>; // Counts how often the comments were loaded, so that the replies follow.
-  parents: Map<number, number>; // Under which comment the answer to a comment stands.
-  sought?: number; // The comment that the address names.
-  branch?: number; // That one, or the one under which it stands.
+  heard: Signal<number>; // Incremented when the comments reload, which makes the replies reload as well.
+  parents: Map<number, number>; // Maps a comment's seq to the seq of its top-level comment.
+  sought?: number; // The seq of the comment that the URL links to.
+  branch?: number; // The seq of the top-level comment that is or contains `sought`.
   refusal?: string;
   deletes?: boolean;
   total: number;
 }
 
-/** drafts has what was begun under each post during this visit. */
+/** drafts holds the unsent comment for each post, in memory only. */
 const drafts = new Map<string, CommentDraft>();
 
 export function OpenPost({
@@ -78,7 +79,7 @@ export function OpenPost({
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<CommentDraft>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
-  const refusal = useSignal<string | undefined>(undefined); // '': they can comment.
+  const refusal = useSignal<string | undefined>(undefined); // Why the user can't comment, or '' if they can.
   const unread = activity.value.find((n) => n.unread && samePost(n, { conversation_id, seq }));
   const [opened, sought] = [useRef(serverNow()).current, soughtNow()];
   useLayoutEffect(() => {
@@ -97,7 +98,8 @@ export function OpenPost({
   }, [Boolean(item)]);
   useEffect(() => (item && thread ? watchConversation(thread) : undefined), [Boolean(item), thread]);
   useEffect(() => {
-    // A push names only the post. What is told while it is open changes nothing under a finger.
+    // A push notification links only to the post, so jump to the comment or date in its unread notice.
+    // Don't jump for notices that arrive while the user is already reading.
     const bare = toTribe(conversation_id, seq);
     if (unread && unread.at! < opened && location.hash === bare && (unread.date || unread.comment))
       location.replace(unread.date ? toTribe(conversation_id, seq, unread.date) : toComment(bare, unread.comment));
@@ -180,12 +182,13 @@ export function OpenPost({
   );
 }
 
-/** soughtNow is the comment that the address names. */
+/** soughtNow returns the seq of the comment that the current URL links to, if any. */
 const soughtNow = () => (route.value && Number(/\/comment\/(\d{1,15})$/.exec(location.hash)?.[1])) || undefined;
 
 /**
- * useBeginning asks for the pages of a list that must show a comment. The list begins there only if its first page does not have that
- * comment, or the one under which it stands. Then `skips` is true, until the person wants `all`.
+ * useBeginning fetches comments so that the list includes the linked comment, `sought`. If neither that
+ * comment nor its parent is on the first page, the list starts there and `skips` is true. Calling `all`
+ * makes the list start from the beginning again.
  */
 function useBeginning(sought?: number) {
   const found = useSignal<{ branch?: number; skips?: boolean } | undefined>(sought ? undefined : {});
@@ -230,7 +233,9 @@ function Comments({
         heard.value++;
         told.value = undefined;
       }
-      refusal.value = reply.refusal ? (await toApiError('denied', reply.refusal)).message : '';
+      const error = reply.comment_error;
+      const params = Object.fromEntries(error?.params?.map((p) => [p.name, p.value]) ?? []);
+      refusal.value = error ? (await toApiError({ ...error, params })).message : '';
       return reply;
     },
     (r) => r.comments,
@@ -249,14 +254,14 @@ function Comments({
   const newest = async () => {
     if (list?.page.cursor && order.value !== 'LATEST') order.value = 'LATEST';
     else await again();
-  }; // Otherwise they are on a page that is not here.
+  }; // Sort by newest if the new comments would land on a page that isn't loaded.
   const talk: ThreadContext = {
     ...rest,
     heard,
     branch,
     parents: useRef(new Map()).current,
     total: list?.page.total ?? 0,
-    refusal: list?.page.refusal,
+    refusal: list?.page.comment_error,
     deletes: list?.page.deletes,
   };
   const sending = usePendingItems(
@@ -326,7 +331,7 @@ function Comments({
   );
 }
 
-/** Branch is a comment with its replies. */
+/** Branch renders a top-level comment and its replies. */
 function Branch({
   talk,
   comment: c,
@@ -341,7 +346,7 @@ function Branch({
     (s) => talk.parents.get(s.request.reply?.seq ?? 0) === c.seq,
   );
   const opened = useSignal(false);
-  const shown = useRef(false); // Once they are, they stay.
+  const shown = useRef(false); // Once expanded, the replies stay expanded.
   shown.current ||=
     opened.value || sending.length > 0 || (Boolean(c.replies) && (talk.total <= few || talk.branch === c.seq));
   return (
@@ -420,12 +425,15 @@ function Replies({
   );
 }
 
-/** placeOfPost is all that a comment has from its post. */
+/** placeOfPost returns the fields that a comment inherits from its post. */
 const placeOfPost = ({ conversation_id, page_of }: PostItem) => ({ conversation_id, page_of });
 
 const focus = () => document.getElementById('write')?.focus();
 
-/** reveal shows the comment that the address names. It leaves the keyboard where the person has put it meanwhile. */
+/**
+ * reveal scrolls to the linked comment. It also focuses the comment, unless the user has already moved
+ * focus.
+ */
 function reveal(comment: HTMLElement | null) {
   if (comment)
     requestAnimationFrame(() => {

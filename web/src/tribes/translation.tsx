@@ -1,4 +1,5 @@
-// Posts and comments are translated as messages are. A comment is named by its thread.
+// Translates posts and comments the same way as chat messages. A comment is identified by its thread's
+// conversation ID and its seq.
 
 import type { CommentItem, Content, PostItem } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
@@ -17,13 +18,16 @@ interface TranslationTarget {
 
 const wordsOf = (c?: Content) => c?.text?.text ?? captionOf(c);
 
-/** placeOf returns where something stands, if it has a text that may leave the server. A thread is protected if its tribe is. */
+/**
+ * placeOf returns the dialog to translate an item in, or undefined if the item has no text or may not be
+ * sent to a translation service. A thread inherits its tribe's content protection.
+ */
 function placeOf({ under, thread, item }: TranslationTarget): Dialog | undefined {
   const d = { ...dialog(under), conversation_id: thread ?? under };
   return wordsOf(item.content) && isTranslatable(d) ? d : undefined;
 }
 
-/** translate is the item of a menu. */
+/** translate returns the Translate menu item, or false if the target can't be translated. */
 export function translate(what: TranslationTarget): MenuItem | false {
   const [d, { seq }] = [placeOf(what), what.item];
   return (
@@ -35,7 +39,10 @@ export function translate(what: TranslationTarget): MenuItem | false {
   );
 }
 
-/** A translation goes with the object of its content, and each reading of a post makes a new one. So the first stays for the latest few. */
+/**
+ * Translations are cached by the identity of the Content object, but every refetch creates a new object.
+ * `steady` keeps a stable object for up to `mostSteady` recent items.
+ */
 const [steady, mostSteady] = [new Map<string, Content>(), 200];
 
 function steadied(key: string, content: Content): Content {
@@ -44,7 +51,10 @@ function steadied(key: string, content: Content): Content {
   return steady.get(key) ?? content;
 }
 
-/** Translation stands below what the person has asked for, and below the posts of a page that they have translated as a whole. */
+/**
+ * Translation shows the translated text below a post or comment, if the user turned on translation for
+ * that item or for its whole page.
+ */
 export function Translation(what: TranslationTarget) {
   const [d, { seq = 0, by, content }] = [placeOf(what), what.item];
   if (!d || !(isRequested(d, seq) || (isRequested(d) && by !== me.value))) return null;

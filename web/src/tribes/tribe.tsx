@@ -1,4 +1,4 @@
-// One tribe, for its members and for strangers: what it is, the way in, and its parts.
+// A tribe's screen for members and visitors: the header, join button and tabs.
 
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
@@ -23,7 +23,7 @@ import { cardOf, Home, Unread } from './tribes.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { strings } from './strings.ts';
 
-/** TribeInfo is all that the screen knows of a tribe. */
+/** TribeInfo combines a tribe's details with its groups and its pending report and join request counts. */
 export interface TribeInfo extends GetTribeResponse {
   conversation_id: number;
   rights: RightKind[];
@@ -38,7 +38,7 @@ async function ask(conversation_id: number): Promise<TribeInfo> {
   const tribe = await call('Tribes.Get', where);
   const { role, rights = [] } = tribe;
   const [group, under, cases] = await Promise.all([
-    call('Groups.Get', where).catch(() => undefined), // A stranger who cannot join is told nothing.
+    call('Groups.Get', where).catch(() => undefined), // Fails for non-members who aren't allowed to join.
     role && call('Tribes.Groups', where).catch(() => undefined),
     rights.includes('DELETE_MESSAGES')
       ? call('Reports.List', { ...where, limit: 1 }).catch(() => undefined)
@@ -71,7 +71,7 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   const planned = useUpcoming(conversation);
   const d = dialog(conversation);
   const seq = Number(part) || undefined;
-  const beneath = useRef({ part: '', tag }); // An open post leaves the list from which it was opened in its place.
+  const beneath = useRef({ part: '', tag }); // The tab that stays mounted underneath an open post.
   if (!seq) beneath.current = { part, tag };
   useEffect(() => (d?.info?.large ? watchConversation(conversation) : undefined), [d?.info?.large]);
   useEffect(() => {
@@ -169,7 +169,10 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   );
 }
 
-/** TribeUnavailable is for a tribe that has not answered, or that the person cannot see. The address of a post may be that of a page. */
+/**
+ * TribeUnavailable is shown while a tribe is loading or if the user can't access it. A post URL still
+ * opens the post, because the conversation may be a page instead of a tribe.
+ */
 function TribeUnavailable({ conversation, seq, refused }: { conversation: number; seq?: number; refused: boolean }) {
   if (!refused && connected.value)
     return (
@@ -219,7 +222,7 @@ function partsOf({ role, rights, reports, requests, visibility }: TribeInfo) {
   return all.filter(([, , shown]) => shown);
 }
 
-/** reveal scrolls the row of parts on a phone to the one that is open. */
+/** reveal scrolls the tab bar to the active tab when the bar overflows, as it does on phones. */
 function reveal(row: HTMLElement | null) {
   if (row)
     requestAnimationFrame(() => {
@@ -347,7 +350,10 @@ function JoinButton({ tribe, renew }: { tribe: TribeInfo; renew: () => Promise<v
   ) : null;
 }
 
-/** StatusNotice says what the person must know first: that they cannot do something, and why. */
+/**
+ * StatusNotice shows banners for a deleted tribe, a ban or restriction, a name conflict, and a pending
+ * join request or invitation.
+ */
 function StatusNotice({ tribe }: { tribe: TribeInfo }) {
   const { conversation_id, ends_at } = tribe;
   const restriction = dialog(conversation_id)?.info?.custom_rights?.restriction;
@@ -386,7 +392,7 @@ function StatusNotice({ tribe }: { tribe: TribeInfo }) {
   );
 }
 
-/** RelatedLinks leads to the tribe's chats in which the person is, and to their other tribes. */
+/** RelatedLinks links to the tribe's chats that the user has joined, and to the user's other tribes. */
 function RelatedLinks({ tribe }: { tribe: TribeInfo }) {
   const chats = tribe.groups.filter((g) => dialog(g.conversation_id!));
   const others = tribes.value.filter((d) => d.conversation_id !== tribe.conversation_id);

@@ -1,8 +1,14 @@
-// The screen of tribes: on the left the person's tribes, or the one that is open; on the right what they have chosen.
+// The Tribes tab. The left pane lists the user's tribes or the open tribe's tabs, and the right pane shows
+// the selection.
 //
-// After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its meetup>, <id>/<part>, <id>/members/requests, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
-// Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
-// Any address of a post can end with comment/<seq>.
+// Routes under #/t, which defaults to the feed:
+//   - Tribe: <id>, <id>/<tab>, <id>/members/requests, <id>/tag/<hashtag>
+//   - Post: <id>/<seq>, <id>/<seq>/<meetup date>, feed/<id>/<seq>
+//   - Page: of/<user id>/<hashtag>
+//   - Browsing: feed, discover/<tag>, recommended, all
+//   - Personal lists: activity, events, favourites, seen
+//
+// Any post route can end with comment/<seq>.
 
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { Avatar } from '../ui/avatar.tsx';
@@ -67,7 +73,7 @@ export function Tribes() {
   );
 }
 
-/** Home has the person's tribes, and their own lists. */
+/** Home is the sidebar that links to the user's tribes and personal lists. */
 export function Home({ at }: { at?: string }) {
   const unread = unreadNotices();
   return (

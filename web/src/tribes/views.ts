@@ -1,11 +1,15 @@
-// Tells the server which posts have been on the screen. It counts each reader once, so nothing is remembered beyond this page.
+// Reports post views to the server. The server counts each viewer once, so the client doesn't need to
+// remember what it has reported.
 
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { PostItem } from '../api/types.gen.ts';
 import { me } from '../store/state.ts';
 
-/** A post counts when its head has been on the screen for so many ms: not one that is scrolled past. */
+/**
+ * How long a post's header must stay on screen to count as a view, in ms. This excludes posts that the
+ * user scrolls past.
+ */
 const minViewTime = 1000;
 const most = 20;
 
@@ -17,11 +21,14 @@ function viewed(conversation_id: number, seq: number) {
   if (seqs.push(seq) > 1) return;
   setTimeout(() => {
     waiting.delete(conversation_id);
-    call('Posts.View', { conversation_id, seqs: seqs.slice(0, most) }).catch(() => {}); // A view may be lost.
+    call('Posts.View', { conversation_id, seqs: seqs.slice(0, most) }).catch(() => {}); // View counts are best effort.
   }, 100);
 }
 
-/** useViewTracking returns the ref for the element of a post. `then` hears of the view, too. */
+/**
+ * useViewTracking returns a ref to attach to a post's element. Once the post has been viewed, it reports
+ * the view and calls `then`.
+ */
 export function useViewTracking({ conversation_id = 0, seq = 0, by }: PostItem, then?: () => void) {
   const [box, told] = [useRef<HTMLElement>(null), useRef(then)];
   told.current = then;

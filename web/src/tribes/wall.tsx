@@ -1,4 +1,5 @@
-// The posts of a tribe or of a page: the pinned ones, then the latest first. One of them can be open above the others.
+// The post list of a tribe or page: pinned posts, then the rest from newest to oldest. An open post
+// overlays the list.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -21,12 +22,12 @@ import type { EditorOptions } from './editor.tsx';
 import { strings } from './strings.ts';
 
 interface Props {
-  conversation: number; // 0: it is the page of somebody whom the person does not follow.
-  page?: string; // Whose page it is.
+  conversation: number; // 0 for a page that the user doesn't follow.
+  page?: string; // The user ID of the page's owner. Unset for tribes.
   rights: Rights;
   tag?: string;
-  opened?: number; // The post that is open above the others.
-  banned?: boolean; // Then an empty list does not mean that there are none.
+  opened?: number; // The seq of the open post, if any.
+  banned?: boolean; // Hides the empty state, because a banned user gets an empty list even if there are posts.
 }
 
 export function Wall({ conversation, page, rights, tag: hashtag, opened, banned }: Props) {
@@ -40,7 +41,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
     (event) =>
       affectsVisibility(event, conversation) ||
       (!conversation && event.type === 'AccessChanged') ||
-      (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // It may be for them now.
+      (event.type === 'PostChanged' && event.conversation === conversation && !d?.info?.large), // The post's audience may now include the user.
   );
   const posts = list?.items ?? [];
   const waiting = usePendingItems(hashtag ? [] : pendingMessages(conversation), again);
@@ -74,7 +75,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
         end.current?.closest('.scroll')?.scrollTo({ top: 0 });
         end.current?.parentElement
           ?.querySelector<HTMLElement>('.posted .author > button')
-          ?.focus({ preventScroll: true }); // The button has gone.
+          ?.focus({ preventScroll: true }); // Restore focus, because the clicked button was removed.
       }),
     );
   const writes = d && rights.includes('SEND');
@@ -127,13 +128,17 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
   );
 }
 
-/** useFresh counts the posts that have come since the list was loaded. They wait for a tap, so that nothing moves under a finger. */
+/**
+ * useFresh counts the posts published since the list loaded. They appear only when the user taps "New
+ * posts", so the list doesn't shift during reading.
+ */
 function useFresh(d: Dialog | undefined, newest: number, again: () => Promise<void>) {
   const seqs = useSignal<readonly number[]>([]);
   useNewPosts(
     (id) => id === d?.conversation_id,
     async (where) => {
-      // In a large tribe thousands would ask at once. Elsewhere a post that is not for the person is no news.
+      // Fetch the post to check that the user can see it. Skip the check in large tribes, where thousands
+      // of clients would fetch at once.
       const got = d!.info?.large
         ? {}
         : await call('Posts.Get', where).then(
@@ -202,7 +207,10 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
   );
 }
 
-/** Layers keeps a list where it was while one of its posts is open. `up` is the address of the list, unless that has the posts. */
+/**
+ * Layers overlays the open post on its list, which stays mounted to keep its scroll position. `up`
+ * overrides the Back button's URL when the list isn't the main post list.
+ */
 export function Layers({
   conversation,
   seq,

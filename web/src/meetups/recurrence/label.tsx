@@ -1,4 +1,5 @@
-// The description of a recurrence rule. It has its own strings, which the feed loads only for a recurring event.
+// Renders a recurrence rule as text. Its strings are in a separate bundle, so the feed loads them only for
+// recurring meetups.
 
 import { loadStrings } from '../../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

@@ -10,10 +10,13 @@ export type Pattern = 'never' | 'daily' | 'weekly' | 'monthDay' | 'nthWeekday' |
 
 const weekdays = ['SU', 'MO', 'TU', 'WE', 'TH', 'FR', 'SA'];
 
-/** The last day that every month has. */
+/** The highest day number that exists in every month. */
 const maxMonthDay = 28;
 
-/** rulesFor returns the patterns that match a wall time, each with its rule without INTERVAL and COUNT. */
+/**
+ * rulesFor maps each pattern that fits the start date to its recurrence rule. The rules omit INTERVAL and
+ * COUNT.
+ */
 export function rulesFor(starts: string): Map<Pattern, string> {
   const date = new Date(`${starts}Z`);
   const [day, weekday] = [date.getUTCDate(), weekdays[date.getUTCDay()]];
@@ -32,7 +35,10 @@ export function rulesFor(starts: string): Map<Pattern, string> {
   return rules;
 }
 
-/** choose returns a pattern and its rule. A monthly pattern that no longer matches the start becomes one that does. */
+/**
+ * choose returns the `wanted` pattern and its rule. If a monthly pattern no longer fits the start date, it
+ * falls back to the nth or last weekday of the month.
+ */
 export function choose(starts: string, wanted: Pattern): [Pattern, string] {
   const rules = rulesFor(starts);
   const pattern = ([wanted, 'nthWeekday', 'lastWeekday'] as const).find((p) => rules.has(p)) ?? 'never';
@@ -42,7 +48,7 @@ export function choose(starts: string, wanted: Pattern): [Pattern, string] {
 export const parseRule = (rule: string): { FREQ: Frequency; INTERVAL?: string; BYDAY?: string; BYMONTHDAY?: string } =>
   Object.fromEntries(rule.split(';').map((part) => part.split('=')));
 
-/** describeRule returns a text such as "Every 2 weeks on Tuesday". */
+/** describeRule returns a description such as "Every 2 weeks on Tuesday". */
 export function describeRule(rule: string, strings: Strings): string {
   const { FREQ, INTERVAL = 1, BYDAY, BYMONTHDAY } = parseRule(rule);
   const days =

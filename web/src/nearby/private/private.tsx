@@ -1,4 +1,4 @@
-// The places at which the person is never shown. Only this browser knows them.
+// The editor for private places, where the user is always hidden. They are stored only in this browser.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -12,10 +12,13 @@ import { hasConsent, attempt, busy, locationErrorMessage } from '../visibility.t
 import { strings as common } from '../strings.ts';
 import { strings } from './strings.ts';
 
-/** maxPrivate bounds the list. None is ever pushed out, for the person would be shown there again. */
+/**
+ * maxPrivate limits the number of private places. Old places are never evicted, because that would expose
+ * the user there again.
+ */
 const maxPrivate = 20;
 
-/** usePrivate returns the places, and draws again when this tab or another one changes them. */
+/** usePrivate returns the private places and rerenders when any tab changes them. */
 function usePrivate() {
   useEffect(() => {
     const changed = () => {
@@ -67,7 +70,7 @@ function PrivatePlacesEditor() {
   const unmark = (at: number) => {
     unmarkPrivate(at);
     marked.value = false;
-    button.current?.focus(); // The one that was pressed is gone.
+    button.current?.focus(); // Restore focus, because the clicked button was removed.
   };
   return (
     <Sheet title={strings.privatePlaces}>

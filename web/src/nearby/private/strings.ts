@@ -1,4 +1,5 @@
-// The strings of private places. They are apart from those of Nearby, which the details of a group and locations load, too.
+// Loads the private place strings. They are split from the Nearby strings to keep that bundle small,
+// because group details and location messages also load it.
 
 import { loadStrings } from '../../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

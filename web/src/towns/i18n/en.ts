@@ -1,11 +1,11 @@
-// English, for choosing a town. The type of the other languages is this one's.
+// English strings for the place picker. The other languages must match this type.
 
 export const en = {
-  choose: 'Choose a place',
-  town: 'A town, or latitude and longitude',
-  towns: 'Towns',
-  says: 'What you type stays on this device. The names of towns are from GeoNames.',
-  none: 'Only larger towns are known. Try one nearby, or paste a point from a map, such as 48.86, 2.35.',
+  choose: 'Choose a location',
+  town: 'City or coordinates',
+  towns: 'Cities',
+  says: 'Your search stays on this device. City data from GeoNames.',
+  none: 'No results. Try a larger city nearby, or enter coordinates like 48.86, 2.35.',
 };
 
 export type Strings = typeof en;

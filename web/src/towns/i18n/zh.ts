@@ -2,8 +2,8 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   choose: '选择地点',
-  town: '城市，或纬度和经度',
+  town: '城市或经纬度',
   towns: '城市',
-  says: '你输入的内容只留在这台设备上。城市名称来自 GeoNames。',
-  none: '这里只有较大的城市。请试试拼音或附近的城市，或粘贴地图上的坐标，例如 48.86, 2.35。',
+  says: '搜索仅在本机进行。城市数据来自 GeoNames。',
+  none: '未找到。请尝试拼音、附近的大城市或坐标，例如 48.86, 2.35。',
 };

@@ -1,4 +1,4 @@
-// English, for recurrence rules.
+// English strings for recurrence rules. The other languages must match this type.
 
 import { plural } from '../../../i18n/plural.ts';
 
@@ -17,10 +17,10 @@ export const en = {
   monthDay: (day: number): string => (day < 0 ? 'the last day' : `day ${day}`),
   repeats: 'Repeats',
   never: 'Never',
-  repeatsHint: 'The options depend on the start date',
+  repeatsHint: 'Options depend on the start date',
   interval: 'How often',
   times: 'Number of dates',
-  timesSays: 'Each has its own seats',
+  timesSays: 'Each date has its own guest list',
 };
 
 export type Strings = typeof en;

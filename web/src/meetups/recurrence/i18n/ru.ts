@@ -1,5 +1,3 @@
-// Russian, for recurrence rules.
-
 import { russian } from '../../../i18n/plural.ts';
 import type { Strings } from './en.ts';
 
@@ -36,5 +34,5 @@ export const ru: Strings = {
   repeatsHint: 'Варианты зависят от даты начала',
   interval: 'Как часто',
   times: 'Сколько раз',
-  timesSays: 'У каждой даты свои места',
+  timesSays: 'На каждую дату отдельная запись',
 };

@@ -1,5 +1,3 @@
-// Chinese, for recurrence rules.
-
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
@@ -16,6 +14,6 @@ export const zh: Strings = {
   never: '不重复',
   repeatsHint: '选项取决于开始日期',
   interval: '频率',
-  times: '场次',
+  times: '场次数',
   timesSays: '每场名额单独计算',
 };

@@ -1,20 +1,20 @@
-// English, for private places. The type of the other languages is this one's.
+// English strings for private places. The other languages must match this type.
 
 export const en = {
   privatePlaces: 'Private places',
-  noPrivate: 'Never be shown at home or at work',
-  privateCount: (n: number) => `${n} in this browser`,
+  noPrivate: 'Stay hidden at home or work',
+  privateCount: (n: number) => `${n} saved in this browser`,
   privateSays: [
-    'Within 250 m of a private place this browser hides you, and further out if it knows only roughly where you are. You stay hidden until you show yourself again.',
-    'It looks every 15 minutes while this page is in front. Others can notice when you disappear, and from which area.',
-    'Only this browser knows these places, so mark them on your other devices, too. It forgets them when you sign out or withdraw your consent.',
+    'You’re hidden automatically within 250 m of a private place, or farther if your location is imprecise. You stay hidden until you make yourself visible again.',
+    'Your location is checked every 15 minutes while this tab is active. Others may notice when and in which area you disappear.',
+    'Private places are saved only in this browser, so add them on each device. They’re deleted when you sign out or withdraw consent.',
   ],
-  neverHere: 'Never show me here',
-  marked: 'The place where you are is private now.',
+  neverHere: 'Add current location',
+  marked: 'Private place added.',
   privatePlace: (n: number) => `Place ${n}`,
-  markedOn: (when: string) => `Marked on ${when}`,
+  markedOn: (when: string) => `Added ${when}`,
   deletePrivate: (n: number) => `Delete place ${n}`,
-  privateFull: (most: number) => `You can have ${most} private places. Delete one to mark another.`,
+  privateFull: (most: number) => `You can have up to ${most} private places. Delete one to add another.`,
 };
 
 export type Strings = typeof en;

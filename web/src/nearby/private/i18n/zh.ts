@@ -2,17 +2,17 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   privatePlaces: '私密地点',
-  noPrivate: '在家或工作地点时不显示',
-  privateCount: (n) => `此浏览器中有 ${n} 个`,
+  noPrivate: '在家或公司时自动隐身',
+  privateCount: (n) => `此浏览器已保存 ${n} 个`,
   privateSays: [
-    '在私密地点 250 米以内，这个浏览器会隐藏你；如果它只知道你的大致位置，范围会更大。在你再次显示自己之前，你会一直隐藏。',
-    '此页面在前台时，它每 15 分钟检查一次。别人可能注意到你何时、从哪个区域消失。',
-    '只有这个浏览器知道这些地点，所以请在你的其他设备上也标记。退出登录或撤回同意后，这些地点会被删除。',
+    '进入私密地点 250 米内将自动隐身，定位不准时范围更大。之后需手动重新开启可见。',
+    '页面在前台时，每 15 分钟检查一次位置。他人可能注意到你隐身的时间和区域。',
+    '私密地点仅保存在此浏览器中，其他设备需单独添加。退出登录或撤回同意后即删除。',
   ],
-  neverHere: '永不在这里显示我',
-  marked: '你所在的地点已设为私密。',
+  neverHere: '添加当前位置',
+  marked: '已添加私密地点。',
   privatePlace: (n) => `地点 ${n}`,
-  markedOn: (when) => `标记于 ${when}`,
+  markedOn: (when) => `添加于 ${when}`,
   deletePrivate: (n) => `删除地点 ${n}`,
-  privateFull: (most) => `最多可以有 ${most} 个私密地点。删除一个后才能再标记。`,
+  privateFull: (most) => `最多添加 ${most} 个私密地点，请先删除一个。`,
 };
