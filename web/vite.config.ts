@@ -2,16 +2,17 @@ import process from 'node:process';
 import { minifySync } from 'vite';
 import { defineConfig } from 'vitest/config';
 
-/** For development: the server that `npm run dev` talks to. */
+/** The server that `npm run dev` proxies API requests to. */
 const server = process.env.KITH ?? 'http://127.0.0.1:8000';
 
-/** Without the script there is nothing to see but a background, and only it knows whether that is to be light or dark. */
+/** Blocks rendering until the script has applied the theme, to avoid a flash of the wrong background color. */
 const waitForColours = (html: string) =>
   html.replace('<script type="module"', '<script type="module" blocking="render"');
 
 /**
- * The client of Centrifuge is a fifth of the first load. Its debug log is never on, and with one address it uses no transport but WebSocket.
- * Its private members begin with _, and it names none of them in a string.
+ * shrinkCentrifuge reduces the Centrifuge client, which is a fifth of the initial bundle. It strips debug
+ * logging and all transports except WebSocket, and mangles private members (prefixed with _). Mangling is
+ * safe because the library never accesses these members by string.
  */
 function shrinkCentrifuge(code: string, id: string) {
   if (!id.includes('/node_modules/centrifuge/')) return null;
@@ -22,9 +23,9 @@ function shrinkCentrifuge(code: string, id: string) {
     .code;
 }
 
-// The built files are committed and embedded in the server; `make web` builds them. The
-// worker keeps its name, for browsers look for its next version there. It reads files.json
-// to know what to keep for when there is no network.
+// The output of `make web` is committed and embedded in the server. The service worker has a fixed file
+// name, because browsers check that URL for updates. It reads files.json to find the assets to cache for
+// offline use.
 export default defineConfig({
   plugins: [
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
@@ -40,10 +41,12 @@ export default defineConfig({
       input: { main: 'index.html', worker: 'src/worker.ts' },
       output: {
         entryFileNames: (chunk) => (chunk.name === 'worker' ? 'worker.js' : 'assets/[name]-[hash].js'),
-        // The first load lists nearly all files, so their names are short. Go embeds none that begins with _, and the worker knows the grid by its name.
+        // Chunk names are short because the initial bundle lists nearly all of them. The k prefix avoids a
+        // leading _, which go:embed skips. The H3 chunk keeps its name so that the service worker can
+        // identify it.
         chunkFileNames: (chunk) =>
           /^(first|h3-js)/.test(chunk.name) ? 'assets/[name]-[hash].js' : 'assets/k[hash:7].js',
-        // What every visit needs is one file, which compresses better than thirty.
+        // Put all startup code in one chunk, which compresses better than many small ones.
         codeSplitting: {
           groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/(worker|push\/notify)\.ts$/.test(id) }],
         },

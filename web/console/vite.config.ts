@@ -1,7 +1,7 @@
 import { defineConfig } from 'vite';
 import client from '../vite.config.ts';
 
-// The console is built apart from the client: it has another address, and visitors never load it.
+// The console has its own build, because it is served on a separate address and end users never load it.
 export default defineConfig({
   base: '/console/',
   oxc: client.oxc,

@@ -66,7 +66,7 @@ for (const colorScheme of ['light', 'dark']) {
     await page.evaluate(() => {
       location.hash = '#/settings/privacy';
     });
-    for (const sheet of ['Last seen', 'Become your friend', 'Blocked people']) {
+    for (const sheet of ['Last seen', 'Friend requests', 'Blocked users']) {
       await page.getByRole('button', { name: sheet }).click();
       await page.getByRole('dialog', { name: sheet }).waitFor();
       await look(sheet);
@@ -74,7 +74,7 @@ for (const colorScheme of ['light', 'dark']) {
     await page.evaluate((id) => {
       location.hash = `#/people/${id}`;
     }, bob.id);
-    for (const sheet of ['Ask to be friends', 'Save to contacts', 'Block']) {
+    for (const sheet of ['Add friend', 'Add to contacts', 'Block']) {
       await page.getByRole('button', { name: sheet, exact: true }).click();
       await page.getByRole('dialog').waitFor();
       await look(sheet);
@@ -202,7 +202,7 @@ browserTest('one writes, edits and answers by keyboard alone', async (fixture) =
   await choose(ann, 'Reply');
   await keyboard.type('fine');
   await keyboard.press('Enter');
-  await bob.log.getByRole('link', { name: 'Go to the message that this answers' }).getByText('or at eight?').waitFor();
+  await bob.log.getByRole('link', { name: 'Go to original message' }).getByText('or at eight?').waitFor();
   await keyboard.press('Escape');
   await ann.page.getByRole('region', { name: 'Bob' }).waitFor({ state: 'detached' });
   await hasFocus(ann.row('Bob'));
@@ -317,7 +317,7 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   await keyboard.press('Enter');
   await tabTo(ann, page.getByRole('link', { name: 'Appearance' }));
   await keyboard.press('Enter');
-  await tabTo(ann, page.getByRole('radio', { name: 'As the system' }));
+  await tabTo(ann, page.getByRole('radio', { name: 'System default' }));
   await keyboard.press('ArrowDown');
   await keyboard.press('ArrowDown');
   await page.locator('[data-theme=dark]').waitFor();

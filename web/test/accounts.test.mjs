@@ -86,14 +86,14 @@ class Device {
     await this.page.keyboard.press('Enter');
   }
 
-  async byCode(field = 'Mail or username', to = address) {
+  async byCode(field = 'Email or username', to = address) {
     await this.enters({ [field]: to });
-    await this.enters({ 'Six digits': await this.mail.code(to) });
+    await this.enters({ '6-digit code': await this.mail.code(to) });
   }
 
   async letsItIn() {
-    const asked = await this.page.getByText(/To go on, type \d+/).innerText();
-    await this.enters({ 'The number': /type (\d+)/.exec(asked)[1] });
+    const asked = await this.page.getByText(/To continue, type \d+/).innerText();
+    await this.enters({ 'Number shown above': /type (\d+)/.exec(asked)[1] });
   }
 
   async namesHerself() {
@@ -111,7 +111,7 @@ class Device {
     await this.goes('#/settings');
     await this.press('Sign out');
     await this.page.getByRole('dialog').getByRole('button', { name: 'Sign out' }).click();
-    await this.sees('Sign in, or begin');
+    await this.sees('Sign in or create');
   }
 
   async deletes(id) {
@@ -152,12 +152,12 @@ withAccounts(
   [],
   async ({ device }) => {
     const first = await device(phone);
-    await first.looksAt('Sign in, or begin');
-    await first.enters({ 'Mail or username': address });
-    await first.enters({ 'Six digits': '12345' });
+    await first.looksAt('Sign in or create');
+    await first.enters({ 'Email or username': address });
+    await first.enters({ '6-digit code': '12345' });
     await first.looksAt('This code is not right');
-    await first.enters({ 'Six digits': await first.mail.code(address) });
-    await first.looksAt('What should people call you');
+    await first.enters({ '6-digit code': await first.mail.code(address) });
+    await first.looksAt('Enter your name');
     await first.namesHerself();
 
     const browser = await first.context.newCDPSession(first.page);
@@ -187,10 +187,10 @@ withAccounts(
     await second.page.getByRole('img', { name: 'QR code' }).waitFor();
     await second.looksAt('Scan this code');
     await first.page.goto(await second.scanned());
-    await first.looksAt('in your network');
-    await first.press('Sign it in'); // A click that another site has lured them into does nothing.
-    await first.enters({ 'The number': '1' });
-    await first.looksAt('That is not the number above');
+    await first.looksAt('on your network');
+    await first.press('Link device'); // A click that another site has lured them into does nothing.
+    await first.enters({ 'Number shown above': '1' });
+    await first.looksAt('The number doesn’t match');
     await first.letsItIn();
     await second.isAnn();
 
@@ -201,9 +201,9 @@ withAccounts(
     await first.looksAt('This device was signed out');
     await second.goes('#/settings/security');
     await second.press('Remove Passkey');
-    await second.looksAt('Confirm that it is you');
-    await second.press('A code to a…@example.org');
-    await second.byCode('Mail address');
+    await second.looksAt('Confirm it’s you');
+    await second.press('Send code to a…@example.org');
+    await second.byCode('Email address');
     await second.press('Remove');
     await second.done();
     await second.looksAt('Removed');
@@ -220,25 +220,25 @@ withAccounts('an account warns of a stranger, and a second password keeps them o
   await ann.looksAt('Was this you');
   await ann.press('No, sign it out');
   await other.sees('This device was signed out');
-  await ann.sees('add a second password');
+  await ann.sees('turn on two-step verification');
   await ann.page.keyboard.press('Escape');
   await ann.press('Add Second password');
-  await ann.enters({ 'New password': 'correct horse', 'A hint, if you like': 'stable' });
-  await ann.press('Add Recovery address');
-  await ann.byCode('Recovery address', 'spare@example.org');
+  await ann.enters({ 'New password': 'correct horse', 'Hint (optional)': 'stable' });
+  await ann.press('Add Recovery email');
+  await ann.byCode('Recovery email', 'spare@example.org');
   await ann.done();
 
   await other.byCode();
-  await other.looksAt('Your hint: stable');
-  await other.press('Forgotten it?');
-  await other.press('Begin a reset');
-  await ann.press('Stop the reset');
-  await ann.sees('Reset stopped');
+  await other.looksAt('Hint: stable');
+  await other.press('Forgot password?');
+  await other.press('Reset password');
+  await ann.press('Cancel reset');
+  await ann.sees('Reset canceled');
   await other.press('Back');
   await other.byCode();
-  await other.press('Forgotten it?');
-  await other.press('A code to s…@example.org');
-  await other.byCode('Mail address', 'spare@example.org');
+  await other.press('Forgot password?');
+  await other.press('Send code to s…@example.org');
+  await other.byCode('Email address', 'spare@example.org');
   await other.isAnn();
   await ann.press('It was me');
   await ann.done();
@@ -254,7 +254,7 @@ withAccounts(
     await lent.goes('#/settings/security');
     await lent.press('Add Second password');
     await lent.enters({ 'New password': 'correct horse' });
-    await lent.looksAt('Needs no second password until');
+    await lent.looksAt('No second password needed until');
     let timeout = 1000;
     await until(true, async () => {
       await lent.page.reload();
@@ -270,13 +270,13 @@ withAccounts(
     await lent.looksAt('A second password was set');
 
     await ann.byCode();
-    await ann.looksAt('I did not set one');
-    await ann.press('I did not set one');
-    await ann.looksAt('only some days old');
-    await ann.press('Take the account back');
-    await ann.looksAt('The account is yours alone');
+    await ann.looksAt('I didn’t set this password');
+    await ann.press('I didn’t set this password');
+    await ann.looksAt('was set recently');
+    await ann.press('Recover account');
+    await ann.looksAt('Account recovered');
     await ann.press('OK');
-    await ann.sees('Account taken back');
+    await ann.sees('Recovery completed');
     await ann.page.getByRole('button', { name: 'Add Second password' }).waitFor();
   },
 );
@@ -288,20 +288,20 @@ withAccounts(
     openProvider();
     const ann = await device();
     await ann.context.route(/fonts\.googleapis/, (r) => r.abort()); // The provider's page asks for a font.
-    await ann.press('Sign up with only a username');
+    await ann.press('Sign up with a username');
     await ann.enters({ Username: 'gardener', Password: 'correct horse' });
     await ann.namesHerself();
     await ann.goes('#/settings/security');
     await ann.press('Add Harbour ID');
     await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
     await ann.press('Continue');
-    await ann.sees('Another service');
+    await ann.sees('Linked account');
     await ann.signsOut();
     await ann.press('Continue with Harbour ID');
     await ann.isAnn();
     assert.equal(new URL(ann.page.url()).search, '');
     await ann.signsOut();
-    await ann.enters({ 'Mail or username': 'gardener' });
+    await ann.enters({ 'Email or username': 'gardener' });
     await ann.enters({ Password: 'correct horse' });
     await ann.isAnn();
   },
@@ -317,15 +317,15 @@ withAccounts(
     await ann.context.route(/fonts\.googleapis/, (r) => r.abort());
     const addsMail = async (to) => {
       await ann.goes('#/settings/security');
-      await ann.press('Add Mail address');
-      await ann.byCode('Mail address', to);
+      await ann.press('Add Email address');
+      await ann.byCode('Email address', to);
       await ann.done();
     };
     const removes = async () => {
-      await ann.press('Remove Another service');
-      await ann.looksAt('can take your account back');
+      await ann.press('Remove Linked account');
+      await ann.looksAt('can use it to recover your account');
       await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-      await ann.sees('Former, until');
+      await ann.sees('Works for recovery until');
     };
     await ann.press('Continue with Harbour ID');
     await ann.enters({ 'Enter any login': 'ann', 'and password': 'any' });
@@ -335,24 +335,24 @@ withAccounts(
     await removes();
     await ann.signsOut();
     await ann.press('Continue with Harbour ID');
-    await ann.press('Begin a new account');
+    await ann.press('Create an account');
     await ann.namesHerself();
     await addsMail('second@example.org');
     await removes();
-    await ann.press('Take back');
+    await ann.press('Recover');
     await ann.press('Continue');
-    await ann.sees('The account is yours alone');
+    await ann.sees('Account recovered');
     await ann.press('OK');
     await addsMail('second@example.org');
     await removes();
     await ann.signsOut();
     await ann.press('Continue with Harbour ID');
-    await ann.looksAt('It was in several accounts');
+    await ann.looksAt('It was linked to several accounts');
     await ann.page
-      .getByRole('button', { name: /^Take back where it was added/ })
+      .getByRole('button', { name: /^Recover account linked/ })
       .first()
       .click();
-    await ann.sees('The account is yours alone');
+    await ann.sees('Account recovered');
   },
 );
 
@@ -424,13 +424,13 @@ withAccounts('an account is made, told and suspended by the back end of an app',
     content: { text: { text: 'Your parcel is on its way' } },
   });
   const dan = await device();
-  await dan.enters({ 'Mail or username': access_token });
+  await dan.enters({ 'Email or username': access_token });
   await dan.page.getByRole('link', { name: 'Order 17' }).click();
   await dan.looksAt('System');
   await dan.goes('#/settings/security');
   await dan.sees('Users.Token · by “shop”');
   await server.call(key, 'Users.Suspend', { user_id: 'dan', reason: 'Too many returns' });
-  await dan.press('Get a copy');
+  await dan.press('Export data');
   await dan.looksAt('Too many returns');
   const [file] = await Promise.all([dan.page.waitForEvent('download'), dan.press('Download')]);
   assert.equal((await readFile(await file.path())).toString('latin1', 0, 2), 'PK');
@@ -444,17 +444,17 @@ withAccounts(
   calls,
   async ({ sms, device }) => {
     const ann = await device({ ...phone, serviceWorkers: 'block' });
-    await ann.enters({ 'Mail, phone, or username': '+44 7700 900123' });
+    await ann.enters({ 'Email, phone or username': '+44 7700 900123' });
     await sms.next();
     await ann.press('Call me instead');
-    await ann.looksAt('We are calling');
+    await ann.looksAt('We’re calling');
     // This one answer is made up, because it takes a month. The tests of internal/service/signin let the month pass.
     await ann.context.route('**/SignIn.Finish', (route) =>
       route.request().postDataJSON().sign_up ? route.continue() : route.fulfill({ json: { dormant: true } }),
     );
-    await ann.enters({ 'Six digits': (await sms.next()).from.slice(-6) });
-    await ann.looksAt('Is this number new to you?');
-    await ann.press('Begin a new account');
+    await ann.enters({ '6-digit code': (await sms.next()).from.slice(-6) });
+    await ann.looksAt('Is this a new number?');
+    await ann.press('Create an account');
     await ann.namesHerself();
     await ann.goes('#/settings/privacy');
     await ann.deletes(
@@ -473,10 +473,10 @@ withAccounts(
   'during SMS pumping a user signs in on a new device, with a pasted number',
   [...calls, 'policy.unredeemed_codes_per_day=1', 'policy.phone_codes_per_day=2', 'policy.proof_of_work_difficulty=20'],
   async ({ sms, device }) => {
-    const field = 'Mail, phone, or username';
+    const field = 'Email, phone or username';
     const [ann, laptop] = [await device(), await device(phone)];
     await ann.enters({ [field]: '+44 20 7946 0123' });
-    await ann.enters({ 'Six digits': (await sms.next()).code });
+    await ann.enters({ '6-digit code': (await sms.next()).code });
     await ann.namesHerself();
     await laptop.page.request.post(`${laptop.url}/v1/SignIn.SendCode`, {
       data: { installation: { secret: 'x'.repeat(22) }, to: '+447700900456' },
@@ -488,7 +488,7 @@ withAccounts(
     const { to, code } = await sms.next();
     assert.equal(to, '+442079460123');
     await laptop.looksAt('Sign-ups are paused');
-    await laptop.enters({ 'Six digits': code.replace(/\d/g, (digit) => '０１２３４５６７８９'[digit]) });
+    await laptop.enters({ '6-digit code': code.replace(/\d/g, (digit) => '０１２３４５６７８９'[digit]) });
     await laptop.isAnn();
   },
   { sendsMail: false },
@@ -498,9 +498,9 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
   const [ann, numbers] = [await device(phone), ['+447700900123', '+447700900456', '+447700900789']];
   const byCode = async (who, field, to) => {
     await who.enters({ [field]: to });
-    await who.enters({ 'Six digits': (await sms.next()).code });
+    await who.enters({ '6-digit code': (await sms.next()).code });
   };
-  await byCode(ann, 'Mail, phone, or username', numbers[0]);
+  await byCode(ann, 'Email, phone or username', numbers[0]);
   await ann.namesHerself();
   const laptop = await device();
   await laptop.press('Use a QR code');
@@ -510,7 +510,7 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
 
   await laptop.goes('#/settings/security');
   await laptop.press('Change Phone number');
-  await laptop.looksAt('First we send a code');
+  await laptop.looksAt('First, we’ll send a code');
   await laptop.press('I no longer have this number');
   await laptop.looksAt('the change takes several days');
   await byCode(laptop, 'New number', numbers[2]);
@@ -520,15 +520,15 @@ withAccounts('a new number needs a code for the old one, or waits', calls, async
     (button) => button.click(),
     { times: 1 },
   );
-  await laptop.looksAt('89 · from');
-  await ann.looksAt('instead of your old number');
-  await ann.press('Stop the change');
-  await laptop.sees('Reset stopped');
+  await laptop.looksAt('89 · takes effect');
+  await ann.looksAt('asked to change your number');
+  await ann.press('Cancel change');
+  await laptop.sees('Reset canceled');
 
   await laptop.press('Change Phone number');
   await byCode(laptop, 'Old number', numbers[0]);
   await laptop.enters({ 'New number': address });
-  await laptop.looksAt('Enter a phone number that begins');
+  await laptop.looksAt('Enter a phone number starting with');
   await byCode(laptop, 'New number', numbers[1]);
   await laptop.sees('+44…56');
 });
@@ -545,21 +545,21 @@ withAccounts(
     const replaces = async () => {
       await eve.isAnn();
       await eve.goes('#/settings/security');
-      await eve.press('Change Mail address');
-      await eve.enters({ 'Mail address': '+447700900123' });
-      await eve.looksAt('Enter a mail address.');
-      await eve.byCode('Mail address', evesMail);
+      await eve.press('Change Email address');
+      await eve.enters({ 'Email address': '+447700900123' });
+      await eve.looksAt('Enter an email address.');
+      await eve.byCode('Email address', evesMail);
       await eve.done();
-      await eve.looksAt('Former, until');
+      await eve.looksAt('Works for recovery until');
       await eve.sees(/^Replaced$/);
-      await ann.looksAt('was replaced or removed in your account');
+      await ann.looksAt('example.org was replaced or removed');
     };
     await replaces();
-    await ann.press('Take the account back');
-    await ann.looksAt('This one stays: a…@example.org');
+    await ann.press('Recover account');
+    await ann.looksAt('You’ll keep this method: a…@example.org');
     await ann.press('Continue');
-    await ann.byCode('Mail address');
-    await ann.looksAt('The account is yours alone');
+    await ann.byCode('Email address');
+    await ann.looksAt('Account recovered');
     await ann.press('OK');
     await eve.sees('This device was signed out');
 
@@ -575,27 +575,27 @@ withAccounts(
     await ann.sees('This device was signed out');
     await ann.done();
     await ann.byCode();
-    await ann.looksAt('If that was not you, take the account back.');
-    await ann.press('Take the account back');
-    await ann.sees('The account is yours alone');
+    await ann.looksAt('If this wasn’t you, recover your account.');
+    await ann.press('Recover account');
+    await ann.sees('Account recovered');
     await eve.sees('This device was signed out');
   },
 );
 
 /** takesBack asks for a take-back on the first screen. Wrong codes make the sign-in unusual, so it waits. */
 async function takesBack(device) {
-  await device.press('Somebody else is in my account');
-  await device.looksAt('Use the oldest address');
-  await device.enters({ 'Mail or username': address });
+  await device.press('Recover my account');
+  await device.looksAt('Use your oldest email');
+  await device.enters({ 'Email or username': address });
   const code = await device.mail.code(address);
   for (let i = 0; i < 3; i++) {
     await Promise.all([
       device.page.waitForResponse('**/SignIn.Finish'),
-      device.enters({ 'Six digits': `${(Number(code[0]) + 1 + i) % 10}${code.slice(1)}` }),
+      device.enters({ '6-digit code': `${(Number(code[0]) + 1 + i) % 10}${code.slice(1)}` }),
     ]);
     await device.page.locator('form[aria-busy=false]').waitFor();
   }
-  await device.enters({ 'Six digits': code });
+  await device.enters({ '6-digit code': code });
 }
 
 withAccounts('whoever has got one code and takes an account back is stopped by its owner', [], async ({ device }) => {
@@ -603,17 +603,17 @@ withAccounts('whoever has got one code and takes an account back is stopped by i
   await ann.byCode();
   await ann.namesHerself();
   await ann.goes('#/settings/security');
-  await ann.looksAt('can take the account back from anybody');
-  await eve.press('Somebody else is in my account');
-  await eve.byCode('Mail or username', 'eve@example.org');
-  await eve.sees('This is in no account, and can take none back.');
+  await ann.looksAt('If your account is stolen');
+  await eve.press('Recover my account');
+  await eve.byCode('Email or username', 'eve@example.org');
+  await eve.sees('No account found.');
   await eve.press('Back');
   await takesBack(eve);
-  await eve.looksAt('You are taking the account back');
-  await ann.looksAt('Somebody is taking your account back');
-  await ann.press('No, stop them');
-  await ann.byCode('Mail address');
-  await ann.looksAt('They are stopped');
+  await eve.looksAt('Recovery in progress');
+  await ann.looksAt('Someone started account recovery');
+  await ann.press('No, stop recovery');
+  await ann.byCode('Email address');
+  await ann.looksAt('Recovery stopped');
   await eve.sees('This device was signed out');
 });
 
@@ -626,8 +626,8 @@ withAccounts(
     await stolen.namesHerself();
     await takesBack(ann);
     await stolen.sees('This device was signed out');
-    await ann.sees('Began to take the account back');
-    await ann.sees('Account taken back');
+    await ann.sees('Recovery started');
+    await ann.sees('Recovery completed');
   },
 );
 
@@ -636,13 +636,13 @@ withAccounts(
   [...calls, 'policy.codes_per_day=1'],
   async ({ sms, device }) => {
     const [stranger, ann] = [await device(), await device(phone)];
-    await stranger.enters({ 'Mail, phone, or username': '+447700900123' });
+    await stranger.enters({ 'Email, phone or username': '+447700900123' });
     await sms.next();
-    await stranger.press('Send another code');
+    await stranger.press('Resend code');
     const { code } = await sms.next();
-    await ann.enters({ 'Mail, phone, or username': '+447700900123' });
-    await ann.looksAt('this one is long');
-    await ann.enters({ '16 digits': code });
+    await ann.enters({ 'Email, phone or username': '+447700900123' });
+    await ann.looksAt('Enter the long code');
+    await ann.enters({ '16-digit code': code });
     await ann.namesHerself();
   },
 );
@@ -678,7 +678,7 @@ withAccounts('a new password guards the username, and offers to sign out the oth
   await ann.goes('#/settings/security');
   await ann.press('Add Password');
   await ann.enters({ 'New password': 'correct horse' });
-  await ann.looksAt('Other devices are still signed in');
+  await ann.looksAt('Your other devices are still signed in');
   await renames(other, 'ann_second');
   await other.enters({ Password: 'correct horse' });
   await other.done();
@@ -702,7 +702,7 @@ withAccounts(
     await ann.done();
     await thief.context.unrouteAll();
     await thief.isAnn();
-    await ann.looksAt('We ask again');
+    await ann.looksAt('We’re checking again');
     await ann.press('No, sign it out');
     await thief.sees('This device was signed out');
   },

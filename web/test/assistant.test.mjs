@@ -63,12 +63,12 @@ browserTest(
     await cat.call('Privacy.Set', { request_id: 'rule', act: 'SHOW_TO_ASSISTANT', audience: 'NOBODY' });
     await opensTalk(ann);
     await page.getByText('tern-14b').first().waitFor();
-    await button(ann, 'Agree and go on').waitFor();
+    await button(ann, 'Agree and continue').waitFor();
     assert.equal(await ann.field.count(), 0, 'a question can be written before the consent');
     await looks(fixture, ann, 'consent');
-    await button(ann, 'Agree and go on').click();
+    await button(ann, 'Agree and continue').click();
     await ann.field.waitFor();
-    await button(ann, 'Add a chat or a tribe').click();
+    await button(ann, 'Add chat or tribe').click();
     await page.getByRole('radio', { name: 'Sunday paddle' }).check();
     await looks(fixture, ann, 'grant');
     await button(ann, 'Allow').click();
@@ -88,16 +88,16 @@ browserTest(
     await ann.log.getByRole('columnheader', { name: 'Brings' }).waitFor();
     await ann.log.getByText('tides [99]').waitFor();
     await ann.log.getByText('generated').waitFor();
-    await ann.log.getByText('2 messages were read for this. 1 message was left out.').waitFor();
+    await ann.log.getByText('Based on 2 messages. 1 message was skipped.').waitFor();
     await looks(fixture, ann, 'answer');
-    await button(ann, 'Receipt').click();
+    await button(ann, 'Data used').click();
     await page.getByRole('dialog').getByText('First names').waitFor();
     await page.getByRole('dialog').getByText('Meet 07:30').waitFor();
     await looks(fixture, ann, 'receipt');
     await button(ann, 'Close').click();
 
     await bob.call('Messages.Revoke', { request_id: 'oops', conversation_id: group, seq: line });
-    await sources.getByText('This message is gone').waitFor();
+    await sources.getByText('Message unavailable').waitFor();
     await ann.log.getByRole('link', { name: `Source ${first}` }).click();
     await until(`#/c/${group}/${meet}`, () => page.evaluate(() => location.hash));
     await ann.sees('Meet 07:30 at the Sha Ha slipway.');
@@ -107,15 +107,15 @@ browserTest(
       location.hash = '#/settings/assistants';
     });
     await page
-      .getByRole('list', { name: 'The record of your questions' })
+      .getByRole('list', { name: 'Question history' })
       .getByText(/tern-14b · 2 messages/)
       .waitFor();
     await looks(fixture, ann, 'record');
     await page.getByRole('link', { name: 'Privacy', exact: true }).click();
-    await page.getByRole('button', { name: /^Your messages, for assistants.*Everyone/ }).waitFor();
+    await page.getByRole('button', { name: /^Assistants and translation.*Everyone/ }).waitFor();
     await opensTalk(ann);
-    await button(ann, 'Start afresh').click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Start afresh' }).click();
+    await button(ann, 'Clear chat').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Clear chat' }).click();
     await page.getByRole('heading', { name: 'Ask Sage' }).waitFor();
   },
 );
@@ -168,7 +168,7 @@ browserTest(
     (await model.asked()).shows('word4');
     await shows('word1', 'word2', 'word3', 'word4');
     await page.getByRole('switch', { name: /^Sunday paddle/ }).click();
-    await ann.log.getByText('A permission was taken back').waitFor();
+    await ann.log.getByText('access was removed').waitFor();
     await shows('word1', 'word2', 'word3');
     await ann.writes('I want to kill myself');
     (await model.asked()).ends('I am sorry. Please talk to somebody today.');
@@ -180,7 +180,7 @@ browserTest(
       conversation_id: own,
       content: { location: { latitude: 48, longitude: 11 } },
     });
-    await ann.log.getByText('The assistant reads only text').waitFor();
+    await ann.log.getByText('The assistant only reads text').waitFor();
     await page.getByRole('link', { name: /^Chats/ }).click();
     await ann.row('Sage').getByText('No answer', { exact: true }).waitFor();
   },
@@ -230,9 +230,9 @@ browserTest(
     await agrees(ann);
     await page.reload();
     await opensTalk(ann);
-    await page.getByRole('button', { name: /^It can read/ }).click();
-    await page.getByRole('switch', { name: /^Where you are/ }).click();
-    await page.getByRole('switch', { name: /^Where you are Until/ }).waitFor();
+    await page.getByRole('button', { name: /^Data access/ }).click();
+    await page.getByRole('switch', { name: /^Your location/ }).click();
+    await page.getByRole('switch', { name: /^Your location Until/ }).waitFor();
     await button(ann, 'Close').click();
     await ann.writes('Where can I swim?');
     const answer = await model.asked();
@@ -266,9 +266,9 @@ browserTest(
         'The very end',
       ].join('\n\n'),
     );
-    await ann.log.getByRole('button', { name: 'What to do with this message' }).nth(1).waitFor({ state: 'attached' });
+    await ann.log.getByRole('button', { name: 'Message options' }).nth(1).waitFor({ state: 'attached' });
     await ann.page.reload();
-    await button(ann, 'Show the rest').click();
+    await button(ann, 'Show full answer').click();
     await ann.sees('The very end');
     const links = await ann.log
       .locator('a[href^=http], a[href^=javascript]')
@@ -303,7 +303,7 @@ browserTest(
     await button(ann, 'Add an assistant').click();
     await button(ann, 'Add: Sage').click();
     await page.getByRole('button', { name: /^Sage/ }).click();
-    await page.getByText('An assistant, not a person').waitFor();
+    await page.getByText('AI assistant, not a person').waitFor();
     assert.equal(await button(ann, 'Block').count(), 0);
     await looks(fixture, ann, 'card');
     await button(ann, 'Close').click();
@@ -311,11 +311,11 @@ browserTest(
     await ann.opens('Sunday paddle');
     await ann.begins('@Sa');
     await page.getByRole('option', { name: 'Sage' }).click();
-    await button(ann, 'Read and agree').click();
-    await button(ann, 'Agree and go on').click();
-    await button(ann, 'Let it read more').click();
+    await button(ann, 'Review and agree').click();
+    await button(ann, 'Agree and continue').click();
+    await button(ann, 'Share more').click();
     await button(ann, 'Allow').click();
-    await ann.log.getByText('Sage can read this group for you.').waitFor();
+    await ann.log.getByText('Sage can read this group to answer you.').waitFor();
     await ann.field.press('End');
     await ann.begins('when do we meet?');
     await looks(fixture, ann, 'mention');

@@ -51,7 +51,7 @@ browserTest(
       .first()
       .filter({ hasText: /cut the sticks.*Mentions you/ })
       .waitFor();
-    await sheet.getByRole('link', { name: /ladder.*Question without a reply/ }).waitFor();
+    await sheet.getByRole('link', { name: /ladder.*Unanswered question/ }).waitFor();
     await ann.page.evaluate(await readFile(axe, 'utf8'));
     await until([], () => ann.page.evaluate(accessibilityViolations));
     await fixture.screenshot(ann, 'missed');
@@ -90,7 +90,7 @@ browserTest('the overview says who said what, and one press lets an assistant re
   await ann.page.evaluate(await readFile(axe, 'utf8'));
   await until([], () => ann.page.evaluate(accessibilityViolations));
 
-  await said.getByRole('button', { name: 'Ask Sage to sum it up' }).click();
+  await said.getByRole('button', { name: 'Summarize with Sage' }).click();
   await ann.sees('Who said what about lighthouse?');
   const answer = await model.asked();
   answer.ends('Bob and Cat did.');
@@ -120,7 +120,7 @@ browserTest(
     await strip.getByRole('link', { name: 'Dinner' }).waitFor();
     await fixture.screenshot(ann, 'due');
     await bob.call('Messages.Revoke', { conversation_id: talk, seq });
-    await strip.getByText('cannot be shown').waitFor();
+    await strip.getByText('Message unavailable').waitFor();
     await strip.getByRole('button', { name: 'Done' }).click();
     await strip.waitFor({ state: 'detached' });
     await until([], reminders);

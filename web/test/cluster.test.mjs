@@ -184,7 +184,7 @@ browserTest(
     const page = await bob.context.browser().newPage();
     await page.goto(cluster.nodes[0].runCommand('console'));
     await page.getByRole('link', { name: 'Away: node-2' }).click();
-    await page.getByRole('row', { name: /node-2 away for/ }).waitFor();
+    await page.getByRole('row', { name: /node-2 down for/ }).waitFor();
     await page.getByText('One more loss would stop the cluster.').waitFor();
     await fixture.screenshot({ page }, 'console-cluster');
     await page.close();

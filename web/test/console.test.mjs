@@ -63,18 +63,18 @@ function inConsole(testName, body) {
 inConsole(
   'in the console an operator mends a webhook, ends a session and makes a backup',
   async ({ page, hook, says }) => {
-    await Promise.all([page.waitForResponse('**/admin/live'), page.follows('Live')]);
+    await Promise.all([page.waitForResponse('**/admin/live'), page.follows('Live events')]);
     hook.status = 502;
     await says('Good morning');
     await page.sees('MessageSent');
     await page.follows('Overview');
     await page.follows('The webhook of demo fails');
     await page.sees('502 not delivered');
-    const hurry = await page.getByRole('button', { name: 'Try all now' }).elementHandle();
+    const hurry = await page.getByRole('button', { name: 'Retry all' }).elementHandle();
     hook.status = 200;
     await hurry.evaluate((button) => button.click()); // It is gone if the server's own next attempt was quicker.
     await page.sees('0 conversations');
-    await page.presses('Send again', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
+    await page.presses('Resend', page.getByRole('row').filter({ hasText: /message.*200 delivered/ }));
     await until(2, () => hook.taken.length);
     assert.equal(hook.taken[0], hook.taken[1]);
 
@@ -83,14 +83,14 @@ inConsole(
     await page.presses('Find');
     await page.presses('Sign out phone');
     await page.presses('Sign out', page.getByRole('dialog'));
-    await page.sees('No device is signed in');
+    await page.sees('No signed-in devices');
     await assert.rejects(says('Still here?'), /unauthorized/);
     await page.presses('Suspend');
     await page.getByRole('textbox').fill('Spam');
     await page.keyboard.press('Enter');
     await page.presses('Reinstate');
     await page.sees('Reinstated.');
-    await page.follows('Inspections');
+    await page.follows('Audit log');
     await page.getByRole('row', { name: 'sign out a device u:ann' }).waitFor();
 
     await page.follows('Backups');
@@ -99,7 +99,7 @@ inConsole(
     await page.getByRole('rowheader', { name: 'monday' }).waitFor();
     await page.follows('Overview');
     await until(true, async () =>
-      /Start.*Backup.*monday/s.test(await page.getByRole('img', { name: 'messages a second' }).textContent()),
+      /Start.*Backup.*monday/s.test(await page.getByRole('img', { name: 'messages per second' }).textContent()),
     );
   },
 );
@@ -119,11 +119,11 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     conversations: 'Harbour',
     [`conversations/${talk}`]: 'owner',
     live: 'Pause',
-    deadletters: 'There are none',
-    webhooks: 'Latest attempts',
-    mailbox: 'Nobody has asked',
+    deadletters: 'No dead letters',
+    webhooks: 'Recent attempts',
+    mailbox: 'No codes requested',
     storage: 'As long as the account',
-    backups: 'There is no backup',
+    backups: 'No backups yet',
     cluster: 'This is a single server',
     log: 'Warnings and errors',
     inspections: 'listed users',
@@ -136,7 +136,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
       location.hash = `#/${to}`;
     }, path);
     await page.sees(text);
-    if (path === 'storage') await page.sees('Largest writers today');
+    if (path === 'storage') await page.sees('Top writers today');
     if (path === 'storage' || path === 'configuration') await page.getByRole('searchbox').fill('device'); // All rows are alike, and axe is slow.
     await until([], () => page.evaluate(accessibilityViolations));
     await page.presses('Copy as curl');
@@ -152,7 +152,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
 inConsole(
   'the console is closed to other sites, and to a link that was used',
   async ({ page, link, open, hook, server }) => {
-    await page.sees('Send to durable');
+    await page.sees('Send latency');
     await page.goto(hook.url); // Only the port differs, so the browser sends the cookie.
     await page.evaluate(
       (url) => fetch(url, { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"dir":"forged"}' }),
@@ -160,7 +160,7 @@ inConsole(
     );
     await page.goto(link); // In the same browser that does no harm.
     await page.follows('Backups');
-    await page.sees('There is no backup');
+    await page.sees('No backups yet');
     assert.equal(await page.evaluate(() => document.cookie), '');
     await (await open(link)).sees('This link was used before');
     await page.sees('You are not signed in');

@@ -62,7 +62,7 @@ browserTest(
     await fixture.screenshot(ann, 'town');
 
     await cat.page.goto(`${cat.link.url}/#/settings/terms`);
-    await cat.page.getByRole('switch', { name: 'Your area, for people nearby' }).click();
+    await cat.page.getByRole('switch', { name: 'Area in Nearby' }).click();
     await near(ann, 'Cat Leung').waitFor({ state: 'detached' });
     await near(ann, 'Bob Keane').waitFor();
 

@@ -588,7 +588,7 @@ browserTest(
     await button(bob.page, 'Block').click();
     await button(sheet(bob), 'Block').click();
     await goes('#/settings/privacy');
-    await button(bob.page, /^Blocked people/).click();
+    await button(bob.page, /^Blocked users/).click();
     await button(sheet(bob), /^Unblock/)
       .getByText('Eve')
       .waitFor({ state: 'attached' });

@@ -146,7 +146,7 @@ browserTest(
     await fixture.screenshot(ann, 'live-unseen');
     await ann.presses('Choose who can see it');
     await ann.page
-      .getByRole('dialog', { name: 'Your live location' })
+      .getByRole('dialog', { name: 'Live location' })
       .getByRole('radio', { name: /^Everyone/ })
       .check();
     await ann.presses('Done');

@@ -115,7 +115,7 @@ browserTest(
 
     assert.match(await bob.remembered(), /48\.861456/);
     await bob.page.goto(`${bob.link.url}/#/settings/terms`);
-    await bob.page.getByRole('switch', { name: 'Your area, for people nearby' }).uncheck();
+    await bob.page.getByRole('switch', { name: 'Area in Nearby' }).uncheck();
     await lists(ann, 2, []);
     assert.equal(await bob.remembered(), undefined);
 
@@ -385,8 +385,8 @@ browserTest('nearby: a long list comes in pages, and the rule in the privacy set
     return ann.within(2).count();
   });
   await ann.page.getByRole('link', { name: 'Who can see you nearby' }).click();
-  await ann.presses('Your area, in Nearby');
-  await ann.page.getByRole('radio', { name: 'People you chat with You have a direct chat with each other' }).waitFor();
+  await ann.presses('Area in Nearby');
+  await ann.page.getByRole('radio', { name: 'People you chat with People you have a private chat with' }).waitFor();
   await ann.page.getByRole('radio', { name: /^Nobody/ }).check();
   await ann.presses('Done');
   await ann.page.getByRole('link', { name: /^Nearby/ }).click();
@@ -529,7 +529,7 @@ browserTest(
     await until([], async () => (await cat.call('Nearby.Find')).people.filter((p) => p.shared));
 
     await ann.page.goto(`${ann.link.url}/#/settings/terms`);
-    await ann.page.getByRole('switch', { name: 'Your interests, for people nearby' }).uncheck();
+    await ann.page.getByRole('switch', { name: 'Interests in Nearby' }).uncheck();
     await until(undefined, async () => (await ann.call('Interests.Get')).tags);
   },
 );

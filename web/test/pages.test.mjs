@@ -32,7 +32,7 @@ browserTest('who is accepted as a follower reads a page, until they are removed'
   const ann = await fixture.person('Ann');
   const bob = await fixture.person('Bob');
   await goes(ann, '#/settings/profile');
-  await ann.page.getByRole('button', { name: 'Write something' }).click();
+  await ann.page.getByRole('button', { name: 'Write a post' }).click();
   await publishes(ann, 'good morning', 'Your followers');
   await publishes(ann, 'hello, world', 'Everyone', await sampleVideo());
 
@@ -46,11 +46,11 @@ browserTest('who is accepted as a follower reads a page, until they are removed'
   await bob.page.getByText('Follow this person to comment').waitFor();
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('button', { name: 'Follow', exact: true }).click();
-  await bob.page.getByText('You have asked to follow them').waitFor();
+  await bob.page.getByText('Follow request sent').waitFor();
   await goes(ann, '#/settings/profile');
-  await ann.page.getByRole('button', { name: 'Want to follow you' }).click();
+  await ann.page.getByRole('button', { name: 'Follow requests' }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Accept' }).click();
-  await bob.page.getByRole('button', { name: 'You follow them' }).click();
+  await bob.page.getByRole('button', { name: 'Following', exact: true }).click();
   await post(bob, 'good morning').getByText('visible to followers').waitFor();
   await bob.row('Ann').getByText('hello, world').waitFor();
   await fixture.screenshot(bob, 'tribes-page');

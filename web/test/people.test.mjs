@@ -26,29 +26,29 @@ browserTest(
     await ann.installWorker();
     await ann.page.getByRole('link', { name: 'Settings' }).click();
     await ann.page.getByRole('link', { name: 'Privacy' }).click();
-    const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
-    await seen.getByText('Send a request').waitFor();
+    const seen = ann.page.getByRole('complementary', { name: 'View profile as' });
+    await seen.getByText('Send request').waitFor();
 
     ann.link.cut();
-    await rules(ann, 'Write to you', 'Everyone');
-    await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
+    await rules(ann, 'Message you', 'Everyone');
+    await ann.page.getByRole('button', { name: 'Message you Everyone' }).waitFor();
     await ann.page.reload();
-    await ann.page.getByRole('button', { name: 'Write to you Everyone' }).waitFor();
+    await ann.page.getByRole('button', { name: 'Message you Everyone' }).waitFor();
     ann.link.restore();
     await until('EVERYBODY', () => audience(ann, 'SEND_MESSAGE'));
     await seen.getByText('Message', { exact: true }).waitFor();
 
     await ann.page.getByRole('button', { name: 'Last seen' }).click();
-    await ann.page.getByRole('region', { name: 'Never' }).getByRole('button', { name: 'Add people' }).click();
+    await ann.page.getByRole('region', { name: 'Never allow' }).getByRole('button', { name: 'Add people' }).click();
     await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
     await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
     await ann.page.getByRole('button', { name: 'Without Bob' }).waitFor();
     await ann.page.getByRole('button', { name: 'Done' }).click();
     await ann.page.getByRole('button', { name: 'Last seen 1 exception' }).waitFor();
-    await seen.getByRole('button', { name: 'Somebody else' }).click();
+    await seen.getByRole('button', { name: 'Someone else' }).click();
     await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
-    await ann.page.getByRole('button', { name: 'Show' }).click();
-    await seen.getByText('Last seen: not for Bob').waitFor();
+    await ann.page.getByRole('button', { name: 'Show', exact: true }).click();
+    await seen.getByText('Last seen: not allowed for Bob').waitFor();
   },
 );
 
@@ -116,13 +116,13 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
   const born = async (id, years, country) => {
     const page = await open(`http://127.0.0.1:${server.port}/#token=${server.token(id, id)}`);
     await page.getByLabel('Date of birth').fill(`${new Date().getFullYear() - years}-01-01`);
-    await page.getByLabel('Where do you live?').selectOption({ label: country });
+    await page.getByLabel('Country or region').selectOption({ label: country });
     await page.getByRole('button', { name: 'Continue' }).click();
     return page;
   };
   try {
     await (await born('uwe', 14, 'Germany'))
-      .getByRole('heading', { name: 'You are too young for this server' })
+      .getByRole('heading', { name: 'You’re too young to use this server' })
       .waitFor();
     const [kid, mum] = [await born('kid', 30, 'Spain'), await born('mum', 40, 'Spain')];
     for (const page of [kid, mum]) await page.getByRole('heading', { name: 'No chats yet' }).waitFor();
@@ -130,18 +130,18 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
     await mum.evaluate(() => {
       location.hash = '#/people/kid';
     });
-    await mum.getByRole('button', { name: 'Report as too young' }).click();
+    await mum.getByRole('button', { name: 'Report as underage' }).click();
     await mum.getByRole('textbox', { name: 'How do you know?' }).fill('This is my child, who is eleven');
     await mum.keyboard.press('Enter');
-    await mum.getByText('has your report').waitFor();
-    await kid.getByRole('heading', { name: 'Your age is being checked' }).waitFor();
+    await mum.getByText('Your report was sent').waitFor();
+    await kid.getByRole('heading', { name: 'Your age is under review' }).waitFor();
     await kid.getByText('help@harbour.example').waitFor();
 
     const operator = await open(server.runCommand('console'));
     await operator.getByRole('link', { name: 'may be too young' }).click();
     await operator.getByRole('row', { name: 'kid Frozen' }).getByRole('link').click();
     await operator.getByText('This is my child, who is eleven').waitFor();
-    await operator.getByRole('button', { name: 'Too young' }).click();
+    await operator.getByRole('button', { name: 'Erase as underage' }).click();
     await operator.getByRole('textbox').fill(`${new Date().getFullYear() - 11}-01-01`);
     await operator.keyboard.press('Enter');
     await until(
@@ -149,7 +149,7 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
       async () =>
         (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone,
     );
-    await operator.getByRole('link', { name: 'Inspections' }).click();
+    await operator.getByRole('link', { name: 'Audit log' }).click();
     await operator.getByRole('row', { name: 'erase a child' }).waitFor();
   } finally {
     await Promise.all(pages.map((page) => page.close()));
@@ -174,7 +174,7 @@ browserTest(
     };
     const begun = (page) => page.getByRole('heading', { name: 'No chats yet' }).waitFor();
     try {
-      await (await born('baby', 5)).getByRole('heading', { name: 'You are too young for this server' }).waitFor();
+      await (await born('baby', 5)).getByRole('heading', { name: 'You’re too young to use this server' }).waitFor();
       const [ann, kid] = [await born('ann', 40), await born('kid', 12)];
       for (const page of [ann, kid]) {
         await page.getByRole('heading', { name: 'What is stored' }).waitFor();
@@ -183,18 +183,18 @@ browserTest(
       }
       await begun(ann);
       const shownToAStranger = await kid.locator('.code').innerText();
-      await kid.getByRole('button', { name: 'Replace this code' }).click();
+      await kid.getByRole('button', { name: 'Get a new code' }).click();
       await kid.getByText(shownToAStranger).waitFor({ state: 'detached' });
       const code = await kid.locator('.code').innerText();
       await kid.reload();
       await kid.getByText(code).waitFor();
       await ann.getByRole('link', { name: 'Settings' }).click();
       await ann.getByRole('link', { name: 'Privacy' }).click();
-      await ann.getByRole('button', { name: 'Allow a child to use Kith' }).click();
+      await ann.getByRole('button', { name: 'Parental consent' }).click();
       await ann.getByRole('textbox', { name: 'Code' }).fill(code);
       await ann.keyboard.press('Enter');
       await ann.getByText('This code is from kid.').waitFor();
-      const contacts = ann.getByRole('switch', { name: 'Contacts on their phone' });
+      const contacts = ann.getByRole('switch', { name: 'Phone contacts' });
       await contacts.check();
       assert.equal(
         await ann.getByRole('dialog').getByRole('switch').count(),
@@ -202,19 +202,19 @@ browserTest(
         'a guardian cannot allow people nearby, and this server has no assistants',
       );
       await ann.getByRole('button', { name: 'Allow', exact: true }).click();
-      await ann.getByRole('button', { name: 'Take back' }).waitFor();
+      await ann.getByRole('button', { name: 'Withdraw' }).waitFor();
       const allowed = async () =>
         (await server.call(server.token('ann', 'another'), 'Guardians.List')).wards[0].purposes ?? [];
       assert.deepEqual(await allowed(), ['contacts']);
       await contacts.uncheck();
       await until([], allowed);
-      await kid.getByRole('button', { name: 'They have allowed it' }).click();
+      await kid.getByRole('button', { name: 'I have permission' }).click();
       await begun(kid);
       await kid.evaluate(() => {
         location.hash = '#/settings/privacy';
       });
       await kid.getByRole('button', { name: 'Your guardian' }).click();
-      await kid.getByRole('button', { name: 'Ask another adult' }).click();
+      await kid.getByRole('button', { name: 'Change guardian' }).click();
       const dad = server.token('dad', 'his');
       await server.call(dad, 'Ages.Declare', { birth_date: '1980-01-01' });
       await server.call(dad, 'Terms.Accept', { version: 1 });
@@ -226,27 +226,31 @@ browserTest(
       for (const [place, there] of [
         ['nearby', 'No chats yet'],
         ['settings/privacy', 'Phone number'],
-        ['settings/terms', 'Your phone’s contacts'],
+        ['settings/terms', 'Phone contacts'],
       ]) {
         await kid.evaluate((to) => {
           location.hash = `#/${to}`;
         }, place);
         await kid.getByText(there).first().waitFor();
-        assert.equal(await kid.getByText(/^Nearby|^Your area/).count(), 0, `${place} offers people nearby to a child`);
+        assert.equal(
+          await kid.getByText(/^Nearby|^Area in Nearby/).count(),
+          0,
+          `${place} offers people nearby to a child`,
+        );
       }
 
       await ann.keyboard.press('Escape');
       await ann.evaluate(() => {
         location.hash = '#/settings/terms';
       });
-      for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Your phone’s contacts' })[turn]();
+      for (const turn of ['check', 'uncheck']) await ann.getByRole('switch', { name: 'Phone contacts' })[turn]();
       await until(
         2,
         async () =>
           (await server.call(server.token('ann', 'another'), 'Consents.History', { purpose: 'contacts' })).entries
             ?.length,
       );
-      await ann.getByRole('button', { name: 'What you have agreed to' }).click();
+      await ann.getByRole('button', { name: 'Consent history' }).click();
       await until(['Withdrawn', 'Agreed to version 1', 'Agreed to version 1'], () =>
         ann
           .getByRole('dialog')
@@ -277,11 +281,11 @@ browserTest(
     await bob.says(group, 'ready');
     await ann.row(/^Bob/).waitFor();
     await knows(ann, 'Bob');
-    await ann.page.getByRole('button', { name: 'Save to contacts' }).click();
+    await ann.page.getByRole('button', { name: 'Add to contacts' }).click();
     await ann.page.getByRole('textbox', { name: 'First name' }).fill('Uncle Robert');
     await ann.page.keyboard.press('Enter');
     await ann.page.getByRole('heading', { name: 'Uncle Robert', level: 1 }).waitFor();
-    await ann.page.getByText('calls themselves Bob').waitFor();
+    await ann.page.getByText('Profile name: Bob').waitFor();
     await ann.page.getByRole('link', { name: 'Chats' }).click();
     await ann.row(/^Uncle Robert/).waitFor();
     await ann.row('Sunday paddle').getByText('Uncle:').waitFor();
@@ -297,18 +301,18 @@ browserTest('two people become friends: one asks a question, the other answers i
   await fixture.direct(ann, bob);
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'Privacy' }).click();
-  await ann.page.getByRole('button', { name: 'Become your friend' }).click();
-  await ann.page.getByRole('radio', { name: 'If you like their answers' }).check();
+  await ann.page.getByRole('button', { name: 'Friend requests' }).click();
+  await ann.page.getByRole('radio', { name: 'Review answers' }).check();
   await ann.page.getByRole('textbox', { name: 'Question 1' }).fill('Where did we meet?');
   await ann.page.getByRole('button', { name: 'Save' }).click();
-  await ann.page.getByRole('button', { name: 'Become your friend If you like their answers' }).waitFor();
+  await ann.page.getByRole('button', { name: 'Friend requests Review answers' }).waitFor();
 
   await bob.row('Ann').waitFor();
   await knows(bob, 'Ann');
-  await bob.page.getByRole('button', { name: 'Ask to be friends' }).click();
+  await bob.page.getByRole('button', { name: 'Add friend' }).click();
   await bob.page.getByRole('textbox', { name: 'Where did we meet?' }).fill('At the slipway');
-  await bob.page.getByRole('button', { name: 'Send a request' }).click();
-  await bob.page.getByText('You have asked to be friends').waitFor();
+  await bob.page.getByRole('button', { name: 'Send request' }).click();
+  await bob.page.getByText('Friend request sent').waitFor();
 
   await ann.page.getByRole('link', { name: 'People' }).click();
   await ann.page.getByRole('button', { name: 'Requests 1' }).click();
@@ -320,10 +324,10 @@ browserTest('two people become friends: one asks a question, the other answers i
     .getByRole('dialog', { name: 'wants to be your friend' })
     .getByRole('button', { name: 'Accept' })
     .click();
-  for (const p of [ann, bob]) await p.page.getByText('You are friends').waitFor();
-  await bob.page.getByRole('button', { name: 'End', exact: true }).click();
-  await bob.page.getByRole('dialog').getByRole('button', { name: 'End' }).click();
-  for (const p of [ann, bob]) await p.page.getByRole('button', { name: 'Ask to be friends' }).waitFor();
+  for (const p of [ann, bob]) await p.page.getByText('You’re friends').waitFor();
+  await bob.page.getByRole('button', { name: 'Unfriend', exact: true }).click();
+  await bob.page.getByRole('dialog').getByRole('button', { name: 'Unfriend' }).click();
+  for (const p of [ann, bob]) await p.page.getByRole('button', { name: 'Add friend' }).waitFor();
 });
 
 browserTest('a stranger writes: it arrives as a request, moves nothing, and an answer accepts it', async (fixture) => {
@@ -343,10 +347,10 @@ browserTest('a stranger writes: it arrives as a request, moves nothing, and an a
   assert.equal(await ann.page.title(), 'Kith'); // Nothing calls for her.
   await ann.row('Eve').click();
   await ann.sees('is the kayak still for sale?');
-  await ann.page.getByText('Eve wants to write to you.').waitFor();
+  await ann.page.getByText('Eve wants to message you.').waitFor();
   await ann.writes('it is');
   await eve.sees('it is');
-  await ann.page.getByText('Eve wants to write to you.').waitFor({ state: 'detached' });
+  await ann.page.getByText('Eve wants to message you.').waitFor({ state: 'detached' });
   await ann.row('Eve').getByText('it is').waitFor();
   assert.ok(talk.conversation_id);
 });
@@ -362,7 +366,7 @@ browserTest('who is blocked reaches nobody, learns nothing, and is heard again a
   await ann.page.getByRole('button', { name: 'More' }).click();
   await ann.page.getByRole('menuitem', { name: 'Block' }).click();
   await ann.page.getByRole('dialog', { name: 'Block Eve?' }).getByRole('button', { name: 'Block' }).click();
-  await ann.page.getByText('You have blocked Eve.').waitFor();
+  await ann.page.getByText('You blocked Eve.').waitFor();
   assert.equal(await ann.field.count(), 0);
   await ann.hasSide(talk, 'CLOSED');
   await eve.writes('e-2');
@@ -420,7 +424,7 @@ browserTest('what somebody agrees to is theirs to take back', async (fixture) =>
   const given = async () => (await ann.call('Consents.List')).consents.some((c) => c.purpose === 'contacts' && c.given);
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'About your data' }).click();
-  const contacts = ann.page.getByRole('switch', { name: 'Your phone’s contacts' });
+  const contacts = ann.page.getByRole('switch', { name: 'Phone contacts' });
   await contacts.check();
   await until(true, given);
   await contacts.uncheck();
@@ -439,23 +443,23 @@ browserTest('who has somebody’s number in their address book finds them, and c
     const page = await context.newPage();
     await page.goto(`http://127.0.0.1:${server.port}/#token=${numbered('ann', '+4915100000001')}`);
     await page.getByRole('link', { name: 'People' }).click();
-    await page.getByRole('button', { name: 'Find people from your address book' }).click();
-    const sheet = page.getByRole('dialog', { name: 'Find people from your address book' });
+    await page.getByRole('button', { name: 'Import contacts' }).click();
+    const sheet = page.getByRole('dialog', { name: 'Import contacts' });
     const choose = (text) =>
       sheet
         .getByLabel('Choose a file')
         .setInputFiles({ name: 'contacts.vcf', mimeType: 'text/vcard', buffer: Buffer.from(text) });
     await choose('this is no address book');
-    await sheet.getByText('There are no phone numbers in this file').waitFor();
+    await sheet.getByText('No phone numbers found').waitFor();
     await choose('BEGIN:VCARD\nFN:Bobby\nTEL:0151 00000002\nEND:VCARD\nBEGIN:VCARD\nFN:Police\nTEL:110\nEND:VCARD\n');
-    await sheet.getByText('0 phone numbers can be looked for.').waitFor();
+    await sheet.getByText('0 phone numbers ready to import.').waitFor();
     await sheet.getByLabel('Country code').fill('+49');
-    await sheet.getByText('1 phone number can be looked for.').waitFor();
-    await sheet.getByText('1 number is not complete').waitFor();
-    await sheet.getByRole('button', { name: 'Agree and look' }).click();
+    await sheet.getByText('1 phone number ready to import.').waitFor();
+    await sheet.getByText('1 invalid number skipped').waitFor();
+    await sheet.getByRole('button', { name: 'Agree and import' }).click();
     await sheet.getByRole('link', { name: 'Bobby' }).waitFor();
-    await sheet.getByRole('button', { name: 'Delete my address book' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Delete my address book' }).click();
+    await sheet.getByRole('button', { name: 'Delete imported contacts' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete imported contacts' }).click();
     await until([], async () => (await server.call(server.token('ann', 'other'), 'Contacts.List')).contacts ?? []);
   } finally {
     await context.close();
@@ -472,11 +476,11 @@ browserTest('how somebody looks to a person counts an old group that they share'
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });
-  const seen = ann.page.getByRole('complementary', { name: 'How you look to' });
-  await seen.getByRole('button', { name: 'Somebody else' }).click();
+  const seen = ann.page.getByRole('complementary', { name: 'View profile as' });
+  await seen.getByRole('button', { name: 'Someone else' }).click();
   await ann.page.getByRole('dialog').getByRole('searchbox').fill(bob.id);
   await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
-  await ann.page.getByRole('button', { name: 'Show' }).click();
+  await ann.page.getByRole('button', { name: 'Show', exact: true }).click();
   await seen.getByText('Message', { exact: true }).waitFor();
 });
 
@@ -491,7 +495,7 @@ browserTest('whoever was added to a group is a stranger there until they write',
     location.hash = `#/c/${id}/details`;
   }, group);
   await ann.page.getByRole('button', { name: /^Cat/ }).first().click();
-  await ann.page.getByRole('button', { name: 'Send a request' }).waitFor();
+  await ann.page.getByRole('button', { name: 'Send request' }).waitFor();
   await cat.says(group, 'hello');
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).waitFor();
 });

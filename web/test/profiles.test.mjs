@@ -152,7 +152,7 @@ browserTest('who deletes their account is gone for everybody at once, and from t
   await ann.page.getByRole('button', { name: 'Delete account' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Delete account' });
   const sure = sheet.getByRole('button', { name: 'Delete account' });
-  await sheet.getByText('All messages that you have sent').waitFor();
+  await sheet.getByText('All messages you sent').waitFor();
   await sheet.getByRole('textbox').fill(bob.id);
   assert.equal(await sure.isEnabled(), false, 'the user id of somebody else confirms nothing');
   await sheet.getByRole('textbox').fill(ann.id);
@@ -172,7 +172,7 @@ browserTest('people download a copy of their data', async (fixture) => {
   await ann.page.evaluate(() => {
     location.hash = '#/settings/privacy';
   });
-  await ann.page.getByRole('button', { name: 'Get a copy' }).click();
+  await ann.page.getByRole('button', { name: 'Export data' }).click();
   const saved = ann.page.waitForEvent('download');
   await ann.page.getByRole('button', { name: 'Download' }).click();
   assert.match((await saved).suggestedFilename(), /^kith-.*\.zip$/);
@@ -183,8 +183,8 @@ browserTest('who did not ask for a copy of their data stops it, and signs out wh
   await ann.call('Accounts.Export', { request_id: 'thief' });
   await ann.page.getByRole('dialog', { name: 'Was this you?' }).waitFor();
   await ann.page.reload(); // That is no answer.
-  await ann.page.getByRole('button', { name: 'That was not me' }).click();
-  await ann.page.getByRole('dialog', { name: 'The copy was stopped' }).waitFor();
+  await ann.page.getByRole('button', { name: 'No, it wasn’t me' }).click();
+  await ann.page.getByRole('dialog', { name: 'Export canceled' }).waitFor();
   assert.deepEqual(await ann.call('Accounts.GetExport', {}), {});
   await ann.page.getByRole('button', { name: 'Sign out all other devices' }).click();
   await until('refused', () =>

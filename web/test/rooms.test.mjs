@@ -22,11 +22,11 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
 
   await newRoom();
   await ann.page.getByRole('textbox', { name: 'Name' }).fill('Match night');
-  await presses(ann, 'Open the room');
-  await shows(ann, 'Nothing said here is kept');
+  await presses(ann, 'Create room');
+  await shows(ann, 'disappear when you leave');
   await ann.writes('before anybody came');
   await ann.sees('before anybody came');
-  await presses(ann, 'Link and settings');
+  await presses(ann, 'Room settings');
   const link = new URL(await ann.page.locator('dialog .link').innerText());
   await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Kick-off is at eight. Be kind.');
   await presses(ann, 'Save');
@@ -35,17 +35,17 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   const his = new URL(link.hash.replace('#/', '#'), bob.page.url()); // One of many ways to write it.
   await bob.page.goto('about:blank');
   await bob.page.goto(his.href); // From another site, which must not learn who he is.
-  await shows(bob, 'This link leads into a room');
+  await shows(bob, 'Join this room?');
   await fixture.screenshot(bob, 'room-link');
   await shows(ann, '1 here now');
-  await presses(bob, 'Come in');
+  await presses(bob, 'Join');
   await cat.page.evaluate(
     (hash) => {
       location.hash = hash;
     },
     link.hash.replace('/room', ''),
   ); // Its number is enough.
-  await presses(cat, 'Come in');
+  await presses(cat, 'Join');
   for (const p of [ann, bob, cat]) await shows(p, '3 here now');
   await shows(bob, 'Kick-off is at eight');
   for (const [p, text] of [
@@ -60,12 +60,12 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await accessible();
   await fixture.screenshot(bob, 'room');
 
-  await presses(ann, 'Who is here');
+  await presses(ann, 'Participants');
   await presses(ann, 'More: Cat');
   await accessible();
   await fixture.screenshot(ann, 'room-who');
   await presses(ann, 'Mute for 10 minutes');
-  await shows(cat, 'An admin has muted you until');
+  await shows(cat, 'An admin muted you until');
   await presses(ann, 'Close');
   await ann.log.getByRole('button', { name: 'Cat' }).click();
   await ann.page.getByRole('menuitem', { name: 'Remove and ban' }).click();
@@ -73,21 +73,21 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await shows(bob, '2 here now');
   await fixture.screenshot(cat, 'room-removed');
 
-  await presses(ann, 'Link and settings');
-  await ann.page.getByRole('switch', { name: 'Mute everybody' }).click();
-  await shows(bob, 'can speak now');
-  await ann.page.getByRole('dialog').getByText('Removed', { exact: true }).waitFor();
+  await presses(ann, 'Room settings');
+  await ann.page.getByRole('switch', { name: 'Mute everyone' }).click();
+  await shows(bob, 'can send messages right now');
+  await ann.page.getByRole('dialog').getByText('Banned', { exact: true }).waitFor();
   await accessible();
   await fixture.screenshot(ann, 'room-settings');
   await presses(ann, 'Close');
 
-  await presses(ann, 'Who is here');
+  await presses(ann, 'Participants');
   await presses(ann, 'More: Bob');
-  await presses(ann, 'Ask to be an admin');
-  await ann.page.getByRole('dialog').getByText('Asked', { exact: true }).waitFor();
+  await presses(ann, 'Invite as admin');
+  await ann.page.getByRole('dialog').getByText('Invited', { exact: true }).waitFor();
   await presses(ann, 'Close');
-  await shows(bob, 'The owner asks you to be an admin');
-  await shows(bob, 'can speak now');
+  await shows(bob, 'The owner invited you to be an admin');
+  await shows(bob, 'can send messages right now');
   await fixture.screenshot(bob, 'room-offer');
   await presses(bob, 'Accept');
   await bob.writes('Order, please');
@@ -101,12 +101,9 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await ann.page.getByRole('link', { name: 'Match night' }).waitFor();
   await fixture.screenshot(ann, 'room-new');
   await ann.page.getByRole('link', { name: 'Match night' }).click();
-  await shows(ann, 'Nothing has been said since you came');
-  await presses(ann, 'Link and settings');
-  await presses(ann, 'Dissolve the room');
-  await ann.page
-    .getByRole('dialog', { name: 'Dissolve the room' })
-    .getByRole('button', { name: 'Dissolve the room' })
-    .click();
-  await shows(bob, 'There is no such room, or it was dissolved');
+  await shows(ann, 'No messages since you joined');
+  await presses(ann, 'Room settings');
+  await presses(ann, 'Delete room');
+  await ann.page.getByRole('dialog', { name: 'Delete room' }).getByRole('button', { name: 'Delete room' }).click();
+  await shows(bob, 'This room doesn’t exist or was deleted');
 });

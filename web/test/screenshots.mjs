@@ -1027,7 +1027,7 @@ async function showCluster() {
       const page = await shared.browser.newPage(views[view]);
       await page.goto(cluster.nodes[0].runCommand('console'));
       await page.getByRole('link', { name: 'Away: node-3' }).click();
-      await page.getByRole('table').getByText('away for').waitFor();
+      await page.getByRole('table').getByText('down for').waitFor();
       await page.screenshot({ path: `${folder}/console-cluster-${view}.png` });
       await page.close();
     }

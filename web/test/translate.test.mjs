@@ -134,7 +134,7 @@ browserTest(
     await ann.page.evaluate(() => {
       location.hash = '#/settings/privacy';
     });
-    const link = ann.page.getByRole('link', { name: 'Who else gets data' });
+    const link = ann.page.getByRole('link', { name: 'Third-party services' });
     await link.scrollIntoViewIfNeeded();
     await fixture.screenshot(ann, 'processors-link');
     const [page] = await Promise.all([ann.context.waitForEvent('page'), link.click()]);

@@ -381,7 +381,7 @@ browserTest(
     await ann.page.getByText('Anyone on this server can see your comment').waitFor();
     await fixture.screenshot(ann, 'tribes-comment');
     await chooses(ann, comment(ann, 'at noon?'), 'Remind me');
-    await button(sheet(ann), 'Remind').click();
+    await button(sheet(ann), 'Set reminder').click();
     await until(1, async () => (await ann.call('Reminders.List', {})).reminders?.length);
     await button(ann, 'Earlier comments').click();
     await button(ann, 'More comments').waitFor();

@@ -1,8 +1,8 @@
 import { compactNumber } from '../i18n/digits.ts';
 
 /**
- * addressKind tells an email address from a phone number, and returns undefined for a username.
- * It does not validate: the server gets the text as it was typed, and explains what is wrong.
+ * addressKind classifies input as an email address or a phone number, and returns undefined for a
+ * username. Validation is left to the server.
  */
 export function addressKind(typed: string): 'MAIL' | 'PHONE' | undefined {
   if (/[^\s\p{Cf}]\s*\p{Cf}*[@＠]/u.test(typed)) return 'MAIL';

@@ -1,4 +1,4 @@
-// Adding and removing ways to sign in. Each change may first ask the person to confirm who they are.
+// Flows for adding and removing sign-in methods. Each change may require reauthentication.
 
 import { installation, httpCall } from '../api/http.ts';
 import type { AddCredentialRequest, CredentialItem, Proof } from '../api/types.gen.ts';
@@ -27,7 +27,10 @@ export type SignInMethod = keyof typeof strings.ways;
 export const add = (request: AddCredentialRequest) =>
   httpCall('Credentials.Add', { ...request, installation: installation() }).then(closeSheet);
 
-/** withReauthentication does something as soon as this device may. */
+/**
+ * withReauthentication calls `then`, first asking the user to confirm their identity if needed. If the
+ * device is not trusted yet or an account recovery is pending, it shows an explanation instead.
+ */
 export const withReauthentication = (then: () => unknown) =>
   void Promise.all([httpCall('Credentials.List', {}), signInMethods.value ?? fetchSignInMethods()])
     .then(([{ confirmed: may, trusted_at, credentials = [], anchor, reclaim }]) => {
@@ -38,7 +41,8 @@ export const withReauthentication = (then: () => unknown) =>
           says: strings.newHereSays(formatDateTime(trusted_at)),
           others: [[t.understood, closeSheet], anchor && [strings.stolen, () => reclaimAccount(anchor), 'plain']],
         });
-      // While no name is the anchor, a code confirms nothing.
+      // An email address, phone number or linked account can confirm identity only if the anchor is also
+      // one of these.
       const usable = credentials.filter((c) => isName(anchor) || !isName(c));
       return may ? then() : confirm(usable, then, usable.length < credentials.length);
     })
@@ -91,7 +95,7 @@ const addressSays = (method: SignInMethod) =>
     ? `${strings.addressSays}\n\n${strings.wayBackSays}`
     : strings.addressSays;
 
-/** setCredential asks for a new credential of a kind. */
+/** setCredential prompts the user to add or replace a credential of the given type. */
 export async function setCredential(method: SignInMethod) {
   const title = strings.ways[method];
   const second = method === 'SECOND_PASSWORD';
@@ -130,7 +134,10 @@ export async function setCredential(method: SignInMethod) {
   });
 }
 
-/** changeNumber asks for a code to the old number before that to the new one. Whoever has lost the old one has to wait. */
+/**
+ * changeNumber verifies the old phone number, then the new one. If the old number is lost, the change is
+ * delayed.
+ */
 export const changeNumber = () =>
   void httpCall('Credentials.List', {})
     .then(({ credentials = [], number_confirmed, trusted_at }) => {
@@ -175,7 +182,10 @@ export const changeNumber = () =>
 
 export const stopNewNumber = () => httpCall('Credentials.StopNewNumber', {}).then(closeSheet);
 
-/** offerSignOut follows a new password, which people often set because somebody else knows the old one. */
+/**
+ * offerSignOut offers to sign out other devices after a password change, in case the old password was
+ * compromised.
+ */
 async function offerSignOut() {
   const { devices = [] } = await httpCall('Devices.List', {});
   if (devices.length < 2) return closeSheet();

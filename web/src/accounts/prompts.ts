@@ -1,6 +1,5 @@
-// What asks for the person's attention by itself: their new account, a QR code that they have scanned, an
-// unusual sign-in, a reset of their second password, a new number that waits, an anchor that was replaced,
-// a new second password, somebody who takes the account back.
+// Account prompts that open automatically: profile setup after sign-up, device linking by QR code, and
+// security warnings about unusual sign-ins, credential changes and account recovery.
 
 import { installation, httpCall, canRefreshToken, sharedStorage } from '../api/http.ts';
 import { call, ApiError } from '../api/socket.ts';
@@ -16,11 +15,14 @@ import { showFailure, showStepInSheet } from './step.tsx';
 import { showReclaimStatus, cancelReclaimWith, reclaimAccount, reclaimWith, showPendingReclaim } from './reclaim.ts';
 import { strings } from './strings.ts';
 
-/** said has the warnings of this visit. One that was closed without an answer comes again at the next. */
+/** The warnings shown since the page loaded. An unanswered warning reappears after a reload. */
 const said = new Set<unknown>();
 const news = (about: unknown) => about && !said.has(about) && said.add(about);
 
-/** accepted is where this device keeps the time of a change that was the person's own. No other device can answer for it. */
+/**
+ * The storage key for the time of the last credential change that the user acknowledged. It is stored
+ * locally so that another device cannot dismiss the warning.
+ */
 const accepted = 'kith-own-changes';
 
 export function showAccountPrompts() {
@@ -33,14 +35,15 @@ export function showAccountPrompts() {
   else if (location.hash.startsWith(signUpRoute)) askName().catch(showFailure);
   else if (location.hash === reclaimedRoute) {
     location.replace(toSettings('security'));
-    if (sharedStorage[reclaimedRoute]) showReclaimStatus().catch(showFailure); // Otherwise a link has only claimed it.
+    /** Any link can open this route, so check that a recovery really happened on this device. */
+    if (sharedStorage[reclaimedRoute]) showReclaimStatus().catch(showFailure);
     delete sharedStorage[reclaimedRoute];
   } else
     void call('Credentials.List', {}).then(
       ({ unusual = [], former, anchor, reclaim, reset_at, new_number }) => {
-        // What the device has kept may be settled.
+        // Use the fresh response, because cached warnings may already be resolved.
         if (reclaim) {
-          // To answer any other warning would not stop it.
+          // A pending recovery takes priority, because responding to other warnings would not stop it.
           if (!reclaim.here && news(reclaim.at)) showPendingReclaim(reclaim, anchor!);
           return;
         }
@@ -62,7 +65,7 @@ async function askName() {
     if (username) await call('Profiles.ClaimName', { username: username.replace(/^@/, '') });
     closeSheet();
   };
-  const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // They have signed up with a username.
+  const named = (await call('Credentials.List', {})).credentials?.[0]?.method === 'PASSWORD'; // Already has a username.
   showStepInSheet({
     title: strings.welcome,
     says: named ? '' : strings.welcomeSays,
@@ -80,7 +83,8 @@ async function approve(link: string) {
   location.replace(toSettings('devices'));
   const { challenge, device, network, city, nearby } = await httpCall('Credentials.ShowLink', { link });
   const yes = () => add({ proof: { challenge } });
-  // Any site can send somebody to this address, and make them click where the button will be. It cannot read this number.
+  // Require typing a random number to prevent clickjacking: another site can open this URL, but cannot
+  // read the page.
   const number = String(100 + (crypto.getRandomValues(new Uint32Array(1))[0]! % 900));
   const sure = (typed: string) => {
     if (compactNumber(typed) !== number) throw new ApiError('invalid', strings.notThatNumber);

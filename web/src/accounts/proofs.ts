@@ -1,4 +1,4 @@
-// Each way to show who one is ends in a Proof, whether it is for signing in or for a change.
+// Authentication flows. Each produces a Proof, which is used to sign in or to authorize an account change.
 
 import { signal } from '@preact/signals';
 import { installation, httpCall } from '../api/http.ts';
@@ -10,7 +10,10 @@ import { solveProofOfWork } from './proof-of-work.ts';
 import { progress, type ShowStep, type Step } from './step.tsx';
 import { strings } from './strings.ts';
 
-/** signInMethods is what the server offers. Without a url, people do not sign in here; undefined: not known yet. */
+/**
+ * The server's sign-in methods, or undefined while loading. `url` is empty if built-in sign-in is
+ * disabled.
+ */
 export const signInMethods = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);
 
 export const fetchSignInMethods = () =>
@@ -23,7 +26,7 @@ export const fetchSignInMethods = () =>
     },
   );
 
-/** Passkeys and providers know the server by one address. */
+/** Passkeys and identity providers work only on the server's configured origin. */
 const home = () => signInMethods.value?.url === location.origin;
 export const providers = () => (home() && signInMethods.value?.providers) || [];
 export const hasPasskeys = () =>
@@ -46,7 +49,7 @@ async function sendCode(request: SendCodeRequest) {
   }
 }
 
-/** byCode sends a code, and asks for it. */
+/** byCode sends a verification code to `to`, prompts for it, and passes the proof to `use`. */
 export async function byCode(
   show: ShowStep,
   to: string,
@@ -81,13 +84,16 @@ export async function byCode(
   });
 }
 
-/** requireKind returns typed, or throws if it is of another kind. The server accepts both kinds, and would change the wrong credential. */
+/**
+ * requireKind returns `typed`, or throws if it is not the expected kind of address. The server accepts
+ * both email addresses and phone numbers, so it would otherwise change the wrong credential.
+ */
 export function requireKind(kind: 'MAIL' | 'PHONE', typed: string) {
   if (addressKind(typed) !== kind) throw new ApiError('invalid', strings.enterOnly[kind]);
   return typed;
 }
 
-/** byKnownAddress asks for an address of which the server knows only a label, and sends a code there. */
+/** byKnownAddress prompts for the full address behind a masked label, and sends a code to it. */
 export function byKnownAddress(
   show: ShowStep,
   label: string,
@@ -130,10 +136,13 @@ export async function newPasskey(name: string): Promise<Proof> {
 }
 
 const away = 'kith-provider';
-/** On a device that is signed in, SignIn.Finish takes the account back. */
+/**
+ * The method to call after a provider redirects back. On a signed-in device, SignIn.Finish starts account
+ * recovery.
+ */
 export type ProviderAction = 'SignIn.Finish' | 'Credentials.Add' | 'Credentials.Confirm' | 'Credentials.StopReclaim';
 
-/** toProvider leaves the page. fromProvider goes on when the person is back. */
+/** toProvider redirects to an identity provider. fromProvider resumes the flow when the user returns. */
 export async function toProvider(provider: string | undefined, method: ProviderAction, choice?: FinishSignInRequest) {
   const { challenge, url } = await httpCall('SignIn.UseProvider', { installation: installation(), provider });
   sessionStorage.setItem(away, JSON.stringify({ challenge, method, provider, choice, back: location.hash }));

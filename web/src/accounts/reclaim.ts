@@ -1,4 +1,4 @@
-// Taking the account back with its anchor, on a device that is signed in; and stopping somebody else who does.
+// Starts or cancels account recovery from a signed-in device. Both require proof of the anchor credential.
 
 import { installation, httpCall, acceptTokens } from '../api/http.ts';
 import { ApiError } from '../api/socket.ts';
@@ -29,7 +29,7 @@ export const reclaimAccount = (anchor: CredentialItem) =>
     others: [[t.cancel, closeSheet]],
   });
 
-/** reclaimWith signs this device in anew. */
+/** reclaimWith starts account recovery and replaces this device's tokens. */
 export async function reclaimWith(request: FinishSignInRequest): Promise<void> {
   const { tokens, second_factor } = await httpCall('SignIn.Finish', {
     ...request,
@@ -57,7 +57,7 @@ function askSecond({ ticket, hint, recovery }: SecondFactor) {
   });
 }
 
-/** showReclaimStatus says how far this device has got. */
+/** showReclaimStatus shows whether the recovery is pending or complete. */
 export async function showReclaimStatus() {
   const { reclaim, anchor, credentials = [] } = await httpCall('Credentials.List', {});
   if (reclaim) return showPendingReclaim(reclaim, anchor!);
@@ -69,7 +69,7 @@ export async function showReclaimStatus() {
   });
 }
 
-/** localizeReclaimError turns the refusals of a take-back into the person's language. Only the server's own words name the anchor. */
+/** localizeReclaimError rethrows a recovery error with a more specific message in the user's language. */
 export function localizeReclaimError(no: ApiError): never {
   const words =
     no.code === 'conflict' ? strings.otherAccount : no.english.startsWith('this is in no account') && strings.noAnchor;
@@ -81,7 +81,10 @@ export function localizeReclaimError(no: ApiError): never {
       : no;
 }
 
-/** showPendingReclaim says what is about to happen. On another device than the one that has asked, it is a warning. */
+/**
+ * showPendingReclaim shows a pending recovery: as a status on the device that started it, and as a warning
+ * elsewhere.
+ */
 export function showPendingReclaim({ at, here }: ReclaimItem, anchor: CredentialItem) {
   if (here)
     return showStepInSheet({
@@ -113,7 +116,10 @@ export const cancelReclaimWith = (proof: Proof) =>
       }),
     );
 
-/** prove asks for a proof of the anchor. With another service it leaves the page, and prompts.ts goes on. */
+/**
+ * prove prompts for proof of the anchor. For a linked account it redirects, and prompts.ts resumes the
+ * flow.
+ */
 async function prove({ method, label }: CredentialItem, action: ProviderAction, use: ProofHandler) {
   await fetchSignInMethods();
   if (method === 'PROVIDER') return toProvider(providers().find((p) => p.title === label)?.provider, action);

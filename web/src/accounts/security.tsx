@@ -1,4 +1,4 @@
-// Settings: how the person signs in, and what has happened to their account.
+// The security settings page: sign-in methods, account recovery and recent activity.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -181,7 +181,7 @@ function Log() {
         log.value = { ...page, entries: [...entries, ...(page.entries ?? [])] };
       },
       () => {},
-    ); // Offline: what was known is shown.
+    ); // On failure, keep showing the loaded entries.
   useEffect(() => ask({}), [ownCredentials.value]);
   const { entries, cursor } = log.value;
   return (

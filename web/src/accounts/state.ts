@@ -1,4 +1,4 @@
-// How the person signs in. Each device watches it, because it has to warn them of a stranger.
+// The user's credentials. Every device tracks them so that it can warn about suspicious activity.
 
 import { effect } from '@preact/signals';
 import { connected } from '../api/socket.ts';
@@ -14,13 +14,16 @@ export const ownCredentials = userResource<ListCredentialsResponse>({
   after: (there) => there,
 });
 
-/** signUpRoute begins the address of somebody who has just signed up; where they were going follows. It outlasts what a tenant asks them first. */
+/**
+ * The route prefix for a newly registered user, followed by their original destination. Keeping this state
+ * in the URL preserves it through required steps such as accepting the terms.
+ */
 export const signUpRoute = '#/welcome';
 
-/** reclaimedRoute is the address of somebody who has just taken their account back on the first screen. */
+/** The route that opens after an account is recovered from the sign-in screen. */
 export const reclaimedRoute = '#/taken-back';
 
-/** parseLinkTicket returns the ticket if an address is that of a QR code. */
+/** parseLinkTicket extracts the ticket from a device-linking URL. It returns undefined for other URLs. */
 export const parseLinkTicket = (address: string) => /#\/settings\/devices\/([\w-]+)$/.exec(address)?.[1];
 
 effect(() => {

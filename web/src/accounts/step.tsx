@@ -1,5 +1,5 @@
-// Signing in and changing how are a few questions, one after the other. A Step is one of them, on a page
-// of its own or in a sheet.
+// Sign-in and credential changes are multi-step forms. A Step describes one form, shown as a page or in a
+// sheet.
 
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
@@ -29,7 +29,7 @@ const kinds = {
   optional: { type: 'text', autocomplete: 'off', autocapitalize: 'off' },
 } satisfies Record<string, JSX.IntrinsicElements['input']>;
 
-/** StepAction gets what is in the fields. If it throws, the step stays and says why. */
+/** A StepAction receives the field values. If it throws, the form stays open and shows the error. */
 export type StepAction = (...values: string[]) => unknown;
 export type Button = [name: string, act: StepAction, look?: 'bad' | 'plain'];
 
@@ -42,7 +42,7 @@ export interface Step {
   others?: (Button | false | undefined | '')[];
 }
 
-/** progress describes a slow action of the current step. */
+/** Status text that replaces the main button's label during a slow action. */
 export const progress = signal('');
 
 export type ShowStep = (step: Step) => void;
@@ -57,9 +57,9 @@ export const showStepInSheet: ShowStep = (step) =>
 export const showFailure = (no: unknown) =>
   showStepInSheet({ title: strings.notDone, says: errorMessage(no), others: [[t.understood, closeSheet]] });
 
-/** errorMessage says in a whole sentence what went wrong. */
+/** errorMessage formats an error as a sentence for display. */
 export function errorMessage(no: unknown): string {
-  if (!(no instanceof ApiError)) return strings.noPasskey; // Only the browser's dialog for passkeys fails otherwise.
+  if (!(no instanceof ApiError)) return strings.noPasskey; // Other errors come from the passkey dialog.
   return (
     { lost: strings.tryAgain, expired: strings.tooLate }[no.code] ??
     `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${strings.fullStop}`
@@ -71,7 +71,8 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
   const busy = useSignal(false);
   const refused = useSignal('');
   const inputs = () => [...(form.current?.querySelectorAll('input') ?? [])];
-  useEffect(() => (inputs()[0] ?? form.current)?.focus(), []); // Without a field, a screen reader then begins with the words.
+  /** (inputs => If there is no input, focus the form so that screen readers start with its description. */
+  useEffect(() => (inputs()[0] ?? form.current)?.focus(), []);
   const run = async (act?: StepAction) => {
     if (busy.value) return;
     [busy.value, refused.value] = [true, ''];
@@ -79,7 +80,7 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
       await act?.(...inputs().map((i) => (i.type === 'password' ? i.value : i.value.trim())));
     } catch (no) {
       refused.value = errorMessage(no);
-      if (fields.length === 1) inputs()[0]?.select(); // Of several, any may be the wrong one.
+      if (fields.length === 1) inputs()[0]?.select(); // With several fields, the invalid one is unknown.
     }
     busy.value = false;
   };

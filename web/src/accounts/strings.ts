@@ -1,5 +1,4 @@
-// The strings of the screens about accounts. They are loaded with these screens, in the language
-// of the page.
+// Lazily loads the strings for the sign-in and security screens in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

@@ -1,4 +1,4 @@
-// The first visit: one field and one button. Whoever has no account yet gets one on the same way.
+// The sign-in screen. New users sign up through the same form.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -24,7 +24,7 @@ import { Form, errorMessage, type Button, type Step } from './step.tsx';
 import { localizeReclaimError } from './reclaim.ts';
 import { strings } from './strings.ts';
 
-/** now is the step after the first one. */
+/** The current step, or undefined for the initial form. */
 const now = signal<Step | undefined>(undefined);
 const show = (step?: Step) => {
   now.value = step;
@@ -88,7 +88,7 @@ function takeBack() {
 }
 
 function onward(name: string, choice: FinishSignInRequest) {
-  if ((signedIn.value = saveSession(name))) return undefined; // It is a sign-in link.
+  if ((signedIn.value = saveSession(name))) return undefined; // The user pasted a sign-in link.
   const kind = addressKind(name);
   const coded = kind && signInMethods.value![kind === 'MAIL' ? 'mail' : 'sms'];
   return coded ? byCode(show, name, (proof) => finish({ ...choice, proof }), [back()]) : password(name, choice);
@@ -112,7 +112,7 @@ function names() {
     ) as string[],
     'disjunction',
   );
-  return all.charAt(0).toUpperCase() + all.slice(1);
+  return all.charAt(0).toUpperCase() + all.slice(1).replace(', or ', ' or '); // Drop the serial comma.
 }
 
 const password = (known: string, choice: FinishSignInRequest) =>
@@ -146,9 +146,12 @@ function signUp() {
   });
 }
 
-/** finish shows whatever the server wants next. It returns a link if that is the approval of another device. */
+/**
+ * finish calls SignIn.Finish, then signs in or shows the next step. While approval from another device is
+ * pending, it returns the link for the QR code.
+ */
 async function finish(request: FinishSignInRequest, provider?: string): Promise<string | undefined> {
-  // The answer of another service works only once, so it is asked again.
+  // A provider's response is single-use, so a retry must redirect to the provider again.
   const again = (choice: FinishSignInRequest) =>
     provider
       ? toProvider(provider, 'SignIn.Finish', { ignore_former: request.ignore_former, ...choice })
@@ -239,10 +242,13 @@ function second(
   });
 }
 
-/** The server is asked every two seconds. A camera needs an image that stands still, so only each fifth link is drawn. */
+/**
+ * Poll every 2 seconds, but redraw the QR code only on every fifth poll, so that a camera has time to scan
+ * it.
+ */
 const [askEvery, drawEach] = [2000, 5];
 
-/** QRCode is a QR code, until another device has approved it. */
+/** QRCode shows a sign-in QR code and polls until another device approves it. */
 function QRCode() {
   const link = useSignal('');
   useEffect(() => {

@@ -1,4 +1,5 @@
-// Answers in any chat: while they grow, and as messages. Both are drawn alike, so that nothing moves when one becomes the other.
+// Renders streaming and completed answers. Both use the same layout, so nothing shifts when an answer
+// completes.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -25,10 +26,10 @@ import { Prose } from './prose.tsx';
 import { handoverMs, Receipt, useReceipt } from './receipt.tsx';
 import { strings } from './strings.ts';
 
-/** watched has the texts that were on the screen a moment ago, by conversation and question. */
+/** Recently streamed text, keyed by conversation and question, for reuse by the completed message. */
 const watched = new Map<string, string>();
 
-/** OpenAnswers stands at the end of a log. */
+/** OpenAnswers renders the streaming answers at the end of the message list. */
 export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const conversation = d.conversation_id!;
   const open = useStreamingAnswers(conversation).filter(
@@ -51,7 +52,10 @@ export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonl
   );
 }
 
-/** StreamingAnswer does not announce its pieces to screen readers. They hear that an answer is coming, and then its message. */
+/**
+ * StreamingAnswer renders an answer in progress. Screen readers announce its start and the final message,
+ * not each chunk.
+ */
 function StreamingAnswer({
   dialog: d,
   answer: { question, assistant, asker, attempt, text },
@@ -117,7 +121,7 @@ export function Stop({
   const press = (e: Event) => {
     (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({
       preventScroll: true,
-    }); // The button is about to go.
+    }); // Move focus before the button is removed.
     for (const question of questions) stop(conversation, question);
   };
   return (
@@ -128,7 +132,10 @@ export function Stop({
   );
 }
 
-/** GeneratedMessage is the content of a message that a model has written. A forwarded copy has no receipt, and no more than its beginning. */
+/**
+ * GeneratedMessage renders a completed answer. A forwarded copy has no receipt, and cannot be expanded if
+ * truncated.
+ */
 export function GeneratedMessage({
   conversation,
   message: { seq, by, body },
@@ -147,7 +154,7 @@ export function GeneratedMessage({
     own && more ? watched.get(`${conversation} ${question}`) : undefined,
   );
   const [near, end] = useNear(watched.has(`${conversation} ${question}`));
-  const known = ending && ending in strings.endings; // Of a newer ending, the server's own sentence is shown.
+  const known = ending && ending in strings.endings; // For an unknown ending, show the server's text.
   const shown = notice && known ? '' : text;
   const after = (
     <>
@@ -186,7 +193,7 @@ export function GeneratedMessage({
   );
 }
 
-/** useNear says whether an element has come near the screen. Only then is its receipt asked for. */
+/** useNear reports whether an element has come close to the viewport, so that receipts can load lazily. */
 function useNear(already: boolean) {
   const near = useSignal(already);
   const box = useRef<HTMLDivElement>(null);
@@ -203,7 +210,10 @@ function useNear(already: boolean) {
   return [near.value, box] as const;
 }
 
-/** useWhole returns the text of an answer, and what loads all of it. Whoever has watched it grow keeps what they were reading. */
+/**
+ * useWhole returns an answer's text and a function that loads the rest. If the user watched the answer
+ * stream (`seen`), it stays expanded.
+ */
 function useWhole(conversation_id: number, seq: number, begins: string, seen?: string) {
   const whole = useSignal(seen?.startsWith(begins) ? seen : '');
   const readOn = async () => {
@@ -241,7 +251,10 @@ const CitedAnswer = ({
 
 const none = [] as const;
 
-/** Text has a receipt that is undefined while it is being asked for, and null if there is none for this reader. */
+/**
+ * Text renders an answer's body. `receipt` is undefined while loading, and null if unavailable to this
+ * user.
+ */
 function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
   const blocks = useMemo(() => parseBlocks(text), [text]);
   const cited = useMemo(() => citationsIn(blocks), [blocks]);
@@ -265,7 +278,7 @@ function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceip
 
 type FinishReason = Exclude<GeneratedEnding, 'ENDING_UNSPECIFIED' | 'COMPLETE'>;
 
-/** helplines lists the free lines of each country. It is only a link: nothing is fetched from there. */
+/** A directory of free helplines by country. The client only links to it. */
 const helplines = 'https://findahelpline.com';
 
 const CrisisNotice = ({ title }: { title: string }) => (
@@ -283,7 +296,10 @@ const CrisisNotice = ({ title }: { title: string }) => (
   </div>
 );
 
-/** FinishNotice says why an answer is not complete. askedOf is the assistant, if the person has asked it themselves. */
+/**
+ * FinishNotice explains why an answer is incomplete. `askedOf` is the assistant's ID if the current user
+ * asked the question.
+ */
 function FinishNotice({ ending, askedOf }: { ending: FinishReason; askedOf?: string }) {
   if (ending === 'SELF_HARM') return <CrisisNotice title={strings.endings.SELF_HARM} />;
   return (

@@ -1,4 +1,4 @@
-// Lets other screens put a question to an assistant.
+// Lets other screens send a question to an assistant.
 
 import { call, type ApiError } from '../api/socket.ts';
 import type { GrantRequest } from '../api/types.gen.ts';
@@ -12,10 +12,13 @@ import { assistantForScope } from './catalog.ts';
 
 export type GrantScope = Omit<GrantRequest, 'assistant' | 'seconds'>;
 
-/** asking keeps a double click from being two questions, of which the second would have no grant. */
+/** Prevents a double click from sending a second question, which would have no grant. */
 let asking = false;
 
-/** askAbout asks for the consent if it is missing, grants something for one question, opens the talk and sends the question. The page shows what is refused. */
+/**
+ * askAbout creates a single-use grant, opens the assistant's chat and sends the question. It first prompts
+ * for consent if needed, and reports errors through lastError.
+ */
 export async function askAbout(grant: GrantScope, question: string) {
   if (asking) return;
   asking = true;
@@ -40,7 +43,10 @@ export async function askAbout(grant: GrantScope, question: string) {
   }
 }
 
-/** openAssistantChat returns the direct with an assistant, which is soon in the list. */
+/**
+ * openAssistantChat returns the ID of the direct chat with an assistant, and schedules a sync of the chat
+ * list.
+ */
 export async function openAssistantChat(user_id: string): Promise<number> {
   const { conversation_id = 0 } = await call('Directs.Open', { user_id });
   scheduleSync();

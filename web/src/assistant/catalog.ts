@@ -1,13 +1,13 @@
-// The assistants of this server, and what the person has allowed them.
+// The available assistants, and the user's consent and quota.
 
 import type { AssistantItem, GrantScope, ListAssistantsResponse } from '../api/types.gen.ts';
 import { userResource } from '../store/resource.ts';
 
-/** purpose is the name of the consent to ask, and improving that of the consent to keep texts. */
+/** The consent purposes for using assistants and for storing the text of questions and answers. */
 export const purpose = 'assistants';
 export const improvementPurpose = 'improve_assistants';
 
-/** catalog is undefined until it is known. */
+/** The Assistants.List response, or undefined while loading. */
 export const catalog = userResource<ListAssistantsResponse | undefined>({
   key: 'assistants',
   first: undefined,

@@ -1,4 +1,5 @@
-// The talk with an assistant, with what it can read beside it. It is a direct like any other, so it is also among the chats.
+// The assistant chat and its data access panel. It is an ordinary direct chat, so it also appears in the
+// chat list.
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
@@ -30,10 +31,10 @@ import { assistant, catalog } from './catalog.ts';
 import { answersModule } from './entry.tsx';
 import { strings } from './strings.ts';
 
-/** From so few questions on, the person is told how many are left. */
+/** The remaining quota is shown once it drops to this number of questions. */
 const few = 5;
 
-/** AssistantChat leads up to the list from which it was opened. */
+/** AssistantChat renders the chat with assistant `id`. `up` is the URL of the back button. */
 export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: string }) {
   const [a, d] = [assistant(id), directWith(id)];
   const name = a?.name ?? nameOf(person(id));
@@ -49,7 +50,7 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
   const begun =
     d && (d.state?.last || log(conversation).value.rows.some(isMessage) || pendingMessages(conversation).length > 0);
   const chosen = selectedIn(conversation);
-  const drawable = answersModule(); // It is asked for before the first question.
+  const drawable = answersModule(); // Preload the renderer before the first question.
   return (
     <div class="asking">
       <section class={chosen ? 'talk choosing' : 'talk'} aria-label={name}>
@@ -115,7 +116,7 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
   );
 }
 
-/** GrantsButton opens the column beside the talk where there is no room for it. */
+/** GrantsButton opens the data access panel as a sheet on narrow screens. */
 function GrantsButton({ assistant: a }: { assistant: AssistantItem }) {
   const n = useGrants(a.user_id).length;
   const show = () =>
@@ -167,7 +168,8 @@ function Welcome({ assistant: a }: { assistant: AssistantItem }) {
 function QuestionComposer({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const left = catalog.value?.questions_left ?? 0;
-  const long = (draftIn(conversation).text?.length ?? 0) > maxTextLength; // In several messages it would be several questions.
+  /** Long text cannot be split as in other chats, because each part would become a separate question. */
+  const long = (draftIn(conversation).text?.length ?? 0) > maxTextLength;
   return (
     <>
       <p class="typing" role="status">

@@ -1,18 +1,18 @@
-// How pieces make the text of an answer. These functions change nothing.
+// Pure functions that assemble an answer from streamed chunks.
 
 import type { AnswerChunk } from '../api/types.gen.ts';
 
-/** PartialAnswer is an answer that has not ended. */
+/** PartialAnswer is an answer that is still streaming. */
 export interface PartialAnswer {
   question: number;
   assistant: string;
   asker?: string;
   attempt: number;
-  text: string; // From its beginning, without gaps.
-  length: number; // How much the server is known to have, in UTF-16 units.
+  text: string; // The contiguous prefix received so far.
+  length: number; // The known length on the server, in UTF-16 code units.
 }
 
-/** applyChunk is an answer when a piece has come. Pieces may be lost, repeated, late, or overlap. */
+/** applyChunk merges a chunk into an answer. It tolerates lost, duplicate, late and overlapping chunks. */
 export function applyChunk(answer: PartialAnswer, { attempt = 0, offset = 0, text = '' }: AnswerChunk): PartialAnswer {
   if (attempt < answer.attempt) return answer;
   const now = attempt > answer.attempt ? { ...answer, attempt, text: '', length: 0 } : answer;

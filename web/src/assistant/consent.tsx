@@ -1,4 +1,4 @@
-// What a person agrees to before their first question: who gets what.
+// The consent form shown before the first question. It explains which providers receive which data.
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -11,7 +11,7 @@ import { t } from '../i18n/index.ts';
 import { assistants, catalog, purpose } from './catalog.ts';
 import { strings } from './strings.ts';
 
-/** askConsent goes on only if the person agrees. */
+/** askConsent opens the consent form, and calls `then` if the user agrees. */
 export const askConsent = (then?: () => void) =>
   openSheet(() => (
     <Sheet title={strings.beforeYouAsk}>
@@ -27,11 +27,11 @@ export const askConsent = (then?: () => void) =>
     </Sheet>
   ));
 
-/** modelLocation says where the model of an assistant runs. */
+/** modelLocation returns a label with an assistant's model and where it is hosted. */
 export const modelLocation = (a: AssistantItem) =>
   a.local ? strings.runsHere(a.model ?? '') : strings.runsAt(a.model ?? '', a.provider ?? '');
 
-/** Consent names all assistants, because it holds for all. */
+/** Consent lists every assistant, because one consent covers them all. */
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
   const [busy, refused] = [useSignal(false), useSignal('')];
   const agree = async () => {

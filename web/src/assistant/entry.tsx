@@ -1,4 +1,4 @@
-// What every chat knows of assistants. Only this file of the folder is in the first load.
+// Assistant support for ordinary chats. This is the only file of this directory in the initial bundle.
 
 import { signal } from '@preact/signals';
 import type { TextEntity } from '../api/types.gen.ts';
@@ -8,7 +8,10 @@ import type { Message } from '../store/log.ts';
 
 const loaded = signal<typeof import('./answers.tsx') | undefined>(undefined);
 
-/** answersModule returns what draws answers, once it is loaded. Lazy would not do: it leaves a message empty for a moment. */
+/**
+ * answersModule returns the answer renderer, or undefined while it loads. Using Lazy would briefly blank
+ * the message.
+ */
 export function answersModule() {
   if (!loaded.value)
     import('./answers.tsx').then(
@@ -16,15 +19,18 @@ export function answersModule() {
         loaded.value = m;
       },
       () => {},
-    ); // Until then an answer is plain text.
+    ); // Answers are shown as plain text until the module loads.
   return loaded.value;
 }
 
-/** mentionedAssistant returns the assistant that a text mentions. */
+/** mentionedAssistant returns the ID of the first assistant mentioned in `entities`, if any. */
 export const mentionedAssistant = (entities?: readonly TextEntity[]) =>
   entities?.find((e) => e.type === 'mention' && isAssistant(e.value))?.value;
 
-/** Answers are those that are still growing. Nothing is loaded or asked in a chat in which no assistant takes part. */
+/**
+ * Answers renders a chat's streaming answers. It loads no code or data unless the chat involves an
+ * assistant.
+ */
 export function Answers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
   const takesPart =
     isAssistant(d.peer) ||

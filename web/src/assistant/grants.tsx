@@ -1,4 +1,4 @@
-// What an assistant can read for the person, and for how long. Each switch takes effect at once.
+// Controls which data an assistant may read for the user, and for how long. Changes apply immediately.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -33,7 +33,10 @@ const grants = userResource<readonly Grant[]>({
 
 const [hour, day] = [3600, 86_400];
 
-/** useGrants returns those for an assistant. No event says that the time of one is over. */
+/**
+ * useGrants returns an assistant's active grants. It uses a timer, because the server sends no event on
+ * expiry.
+ */
 export function useGrants(assistant?: string): Grant[] {
   const turn = useSignal(0);
   const valid = grants.value.filter((g) => g.assistant === assistant && g.until! > serverNow());
@@ -45,11 +48,11 @@ export function useGrants(assistant?: string): Grant[] {
   return valid;
 }
 
-/** grant does not wait in the outbox: what somebody allows now must not begin some other day. */
+/** grant bypasses the outbox, so that a delayed retry cannot grant access long after the user intended. */
 const grant = (request: GrantRequest) => call('Assistants.Grant', request).then(grants.refresh);
 
-/** revoke does: who is offline takes it back as soon as the server can be reached. */
-export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', { id }).catch(() => {}); // The page shows the server's sentence.
+/** revoke uses the outbox, so that a grant revoked offline is removed on reconnect. */
+export const revoke = ({ id }: Grant) => void grants.does('Assistants.Revoke', { id }).catch(() => {}); // The outbox reports the error.
 
 export const expiryLabel = (g: Grant) => (g.once ? strings.nextQuestion : strings.until(formatFutureTime(g.until!)));
 export const rangeLabel = ({ since, before }: Grant) =>
@@ -62,7 +65,7 @@ export const rangeLabel = ({ since, before }: Grant) =>
 const aboutMe = { TAGS: 'star', AREA: 'place', RECOMMENDATIONS: 'tribes' } as const;
 type PersonalScope = keyof typeof aboutMe;
 
-/** GrantList is the list of what it can read. back opens again the sheet in which it stands. */
+/** GrantList lists the data that an assistant may read. `back` reopens the enclosing sheet, if any. */
 export function GrantList({ assistant: a, back }: { assistant: AssistantItem; back?: () => void }) {
   const all = useGrants(a.user_id);
   const { questions_left = 0, questions_per_day = 0 } = catalog.value ?? {};
@@ -144,7 +147,7 @@ function GrantRow({ grant: g }: { grant: Grant }) {
   );
 }
 
-/** PersonalGrant is something about the person themselves, which is granted for a day. */
+/** PersonalGrant is a switch that shares the user's interests, area or recommendations for one day. */
 function PersonalGrant({
   assistant,
   scope,
@@ -164,7 +167,8 @@ function PersonalGrant({
     asked.value = true;
     try {
       const place = scope === 'AREA' ? await area() : {};
-      if (asked.value) await grant({ assistant, scope, seconds: day, ...place }); // They may have turned it off while the browser was looking.
+      /** The user may have turned the switch off while waiting for geolocation. */
+      if (asked.value) await grant({ assistant, scope, seconds: day, ...place });
     } catch (no) {
       lastError.value = no instanceof Error ? no.message : strings.noFix;
       asked.value = false;
@@ -187,13 +191,13 @@ function PersonalGrant({
   );
 }
 
-/** area is rounded here, so the exact place never leaves the browser. */
+/** area returns the position rounded to 0.1 degrees, so the exact location never leaves the browser. */
 async function area() {
   const { latitude, longitude } = await (await import('../nearby/locate.ts')).position();
   return { latitude: Math.round(latitude * 10) / 10, longitude: Math.round(longitude * 10) / 10 };
 }
 
-/** grantSheet returns the sheet in which a chat or a tribe is added; with `only`, that one. */
+/** grantSheet returns the sheet for sharing a chat or tribe. If `only` is set, it replaces the chat picker. */
 export const grantSheet =
   (a: AssistantItem, only?: Dialog, then = closeSheet) =>
   () => {

@@ -1,4 +1,4 @@
-// An assistant among people: adding it to a group, what it reads there, and its card.
+// Assistants in groups: the add sheet, the data access notice and the profile card.
 
 import type { AssistantItem } from '../api/types.gen.ts';
 import { showInviteResult } from '../groups/invite.tsx';
@@ -14,14 +14,14 @@ import { grantSheet, rangeLabel, revoke, expiryLabel, useGrants } from './grants
 import { assistant, catalog } from './catalog.ts';
 import { strings } from './strings.ts';
 
-/** addAssistantSheet returns the sheet in which one of some assistants is added to a group. */
+/** addAssistantSheet returns a sheet for adding one of the given assistants to a group. */
 export const addAssistantSheet = (conversation: number, among: readonly AssistantItem[]) => () => {
   const add = (id: string) => {
     closeSheet();
     invite(conversation, [id]).then(
       (absent) => showInviteResult(conversation, absent, false),
       () => {},
-    ); // The page shows the server's sentence.
+    ); // The outbox reports the error.
   };
   return (
     <Sheet title={t.addAssistant}>
@@ -41,7 +41,7 @@ export const addAssistantSheet = (conversation: number, among: readonly Assistan
   );
 };
 
-/** MentionNotice tells whoever is about to mention an assistant what it will read. */
+/** MentionNotice shows what an assistant will read while the user is writing a message to it. */
 export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string }) {
   const a = assistant(id);
   const given = useGrants(id).find((g) => g.conversation_id === d.conversation_id);
@@ -73,7 +73,7 @@ export function MentionNotice({ dialog: d, id }: { dialog: Dialog; id: string })
   );
 }
 
-/** AssistantDetails are the rows of its card, where a person has friendship and blocking. */
+/** AssistantDetails replaces the friend and block actions on an assistant's profile card. */
 export function AssistantDetails({ id }: { id: string }) {
   const a = assistant(id);
   return (

@@ -1,10 +1,11 @@
-// The little formatting that a model's text may have: paragraphs, lists, tables, bold, code and marks of sources. Everything
-// else stays text. The model may be hostile, so the time is linear in the length, and nothing here makes an address.
+// Parses a subset of Markdown: paragraphs, headings, lists, tables, emphasis, code and citations. Anything
+// else is plain text. Model output is untrusted, so the parser runs in linear time and never creates
+// links.
 
 export type Block =
   | { type: 'paragraph' | 'heading' | 'code'; text: string }
-  | { type: 'list'; start?: number; items: string[] } // With a start, its items have numbers.
-  | { type: 'table'; rows: string[][] }; // The first row is its head.
+  | { type: 'list'; start?: number; items: string[] } // `start` is set for ordered lists.
+  | { type: 'table'; rows: string[][] }; // The first row is the header.
 
 export type Span =
   | { type: 'text' | 'code' | 'bold' | 'italic'; text: string }
@@ -16,7 +17,7 @@ const heading = /^ {0,8}#{1,6} +/;
 const row = /^ {0,8}\|/;
 const underHead = /^ {0,8}\|[ :]*-[-:| ]*$/;
 
-/** A table has at most so many columns. What is left over stays in the last one. */
+/** The maximum number of table columns. Extra cells are merged into the last column. */
 const mostColumns = 12;
 
 function cellsOf(line: string, columns = mostColumns): string[] {
@@ -28,16 +29,22 @@ function cellsOf(line: string, columns = mostColumns): string[] {
   return all.length > columns ? [...all.slice(0, columns - 1), all.slice(columns - 1).join(' | ')] : all;
 }
 
-/** Characters that turn the order of letters round could make an address read as another one. */
+/** Bidirectional control characters, which could disguise one URL as another. */
 const turning = /[\u202a-\u202e\u2066-\u2069]/g;
 
-/** Characters that cannot be seen could carry a chat away in an address that looks short. Elsewhere, emoji and some scripts need them. */
+/**
+ * withoutUnseen strips invisible characters from URLs, where they could be used to exfiltrate chat
+ * content. They are kept elsewhere, because emoji and some scripts need them.
+ */
 const withoutUnseen = (text: string) =>
   text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) =>
     address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''),
   );
 
-/** So many blocks, items and cells are formatted. The rest is one paragraph: a page with 60,000 of them would freeze. */
+/**
+ * The maximum number of blocks, list items and cells. The remaining text becomes one paragraph, so that a
+ * huge answer cannot freeze the page.
+ */
 export const maxParts = 1000;
 
 export function parseBlocks(text: string): Block[] {
@@ -79,14 +86,17 @@ export function parseBlocks(text: string): Block[] {
   return blocks;
 }
 
-/** Each kind has a longest length, so that no mark that is never closed makes the search begin again and again. */
+/**
+ * Matches inline markup. Every pattern has a length limit, so unclosed delimiters cannot cause quadratic
+ * scanning.
+ */
 const marked =
   /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
 
-/** So many spans of a block are formatted. */
+/** The maximum number of formatted spans per block. */
 export const maxSpans = 200;
 
-/** parseSpans cuts a text at its marks. A link or an image becomes its words with its whole address behind them. */
+/** parseSpans splits text into inline spans. Links and images become plain text in the form "label (URL)". */
 export function parseSpans(text: string): Span[] {
   const spans: Span[] = [];
   let done = 0;
@@ -111,7 +121,7 @@ export function parseSpans(text: string): Span[] {
   return done < text.length ? [...spans, { type: 'text', text: text.slice(done) }] : spans;
 }
 
-/** citationsIn returns the numbers of the sources that a text names, each once, in their order. */
+/** citationsIn returns the distinct source numbers cited in `blocks`, in order of appearance. */
 export function citationsIn(blocks: readonly Block[]): number[] {
   const within = (text: string): number[] =>
     parseSpans(text).flatMap((s) =>

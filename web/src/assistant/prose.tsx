@@ -1,4 +1,5 @@
-// The text of a model. It is never markup, nothing is fetched for it, and an address is always written out.
+// Renders model output safely: it never interprets HTML or loads remote content, and always shows URLs in
+// full.
 
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
@@ -9,7 +10,10 @@ import { toChat, toComment, toTribe } from '../route.ts';
 import { parseSpans, textsOf, type Block } from './markdown.ts';
 import { strings } from './strings.ts';
 
-/** Sources are undefined while they are being asked for. A number that has none stays text. */
+/**
+ * An answer's sources, or undefined while loading. A citation without a matching source renders as plain
+ * text.
+ */
 type Sources = readonly AnswerSource[] | undefined;
 
 export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => (
@@ -20,7 +24,7 @@ export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: 
   </>
 );
 
-/** ProseBlock is drawn again only if it has changed: of a growing answer, that is the last block. */
+/** ProseBlock is memoized, so only the last block of a streaming answer rerenders. */
 function ProseBlock({ block: b, sources }: { block: Block; sources: Sources }) {
   return useMemo(() => {
     if (b.type === 'code')
@@ -43,7 +47,7 @@ function ProseBlock({ block: b, sources }: { block: Block; sources: Sources }) {
   }, [b.type, b.type === 'list' && b.start, textsOf(b).join('\0'), sources]);
 }
 
-/** A Table scrolls if it is too wide, also by keyboard. */
+/** Table is focusable so that keyboard users can scroll it horizontally. */
 const Table = ({ rows: [head, ...rows], sources }: { rows: string[][]; sources: Sources }) => (
   <table dir="auto" tabIndex={0}>
     <thead>
@@ -75,18 +79,22 @@ function spans(text: string, sources: Sources): ComponentChildren {
           ? s.numbers.map((n) => mark(n, sources?.[n - 1]))
           : s.text;
       default:
-        return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text); // A mark stays with its word.
+        /** A nonbreaking space keeps a citation on the same line as the preceding word. */
+        return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text);
     }
   });
 }
 
 const linked = (text: string) => renderSpans(text, 0, text.length, spansOf({ text }));
 
-/** toSource is the address of a source. */
+/** toSource returns the URL of a cited message or comment. */
 export const toSource = ({ conversation_id, seq, parent_id, post }: AnswerSource) =>
   parent_id ? toComment(toTribe(parent_id, post!), seq) : toChat(conversation_id!, seq);
 
-/** mark has no link while the source is empty: other members learn it only once the answer cites it. */
+/**
+ * mark renders a citation. It has no link while the source is redacted, as it is for other members until
+ * it is cited.
+ */
 const mark = (n: number, source?: AnswerSource) =>
   source?.seq ? (
     <a class="ref" tabIndex={-1} href={toSource(source)} aria-label={strings.source(n)}>

@@ -1,4 +1,5 @@
-// What was read for an answer, and where it went. Each source is read anew for whoever looks, so one that has gone shows nothing.
+// Shows which data an answer used and who received it. Sources are fetched with the viewer's permissions,
+// so deleted or inaccessible messages are never revealed.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -20,7 +21,10 @@ import { useQuery } from '../tribes/queries.ts';
 import { toSource } from './prose.tsx';
 import { strings } from './strings.ts';
 
-/** What a growing answer has shown is remembered for so many ms, so that its message has it from its first image on. */
+/**
+ * How long a streaming answer's data stays cached, so that the completed message can use it on first
+ * render.
+ */
 export const handoverMs = 2000;
 const recent = new Map<string, unknown>();
 
@@ -36,7 +40,7 @@ function useRead<T>(
   return value === undefined ? before.value : value;
 }
 
-/** useReceipt returns that of an answer; seq is that of the question while it grows. */
+/** useReceipt returns an answer's receipt. While the answer is streaming, `seq` is the question's seq. */
 export const useReceipt = (conversation_id: number, question: number, seq: number) =>
   useRead(
     `receipt ${conversation_id} ${question}`,
@@ -44,18 +48,21 @@ export const useReceipt = (conversation_id: number, question: number, seq: numbe
     () => false,
   );
 
-/** So many sources are quoted at a time. Each is a call. */
+/** The number of sources to show at a time. Each source costs one request. */
 const quoted = 12;
 
 const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
 
-/** whither says who has got the texts. A reviewer may have got a question that no model has. */
+/**
+ * whither describes who received the data. A moderation service may have received the question even if no
+ * model did.
+ */
 const whither = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
   [fields && (local ? strings.stayed : strings.wentTo(provider)), reviewers && strings.checkedBy(reviewers.join(', '))]
     .filter(Boolean)
     .join(' ');
 
-/** Receipt stands under an answer: the sources that it cites, and one line about the rest. */
+/** Receipt renders the cited sources and a one-line summary of data use below an answer. */
 export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
   const { sources = [], fields, reviewers, left_out } = receipt;
   const shown = cited
@@ -98,7 +105,7 @@ function Source({ n, source, tabIndex }: { n: number; source: AnswerSource; tabI
   const { conversation_id = 0, seq = 0 } = source;
   const inside = async () =>
     find(fromPage(await call('Messages.History', { conversation_id, around: seq, limit: 1 })), seq) ?? null;
-  /** A post that was recommended is of a tribe that the person is not in. */
+  /** Reads a recommended post from a tribe that the user has not joined. */
   const outside = async () => {
     const { by, at = 0, content } = (await call('Posts.Get', { conversation_id, seq })).post ?? {};
     return { by, at, body: { content, system: false }, outside: true };
@@ -143,7 +150,7 @@ export const fieldName = (field: AnswerReceiptField) =>
 function ReceiptDetails({ receipt }: { receipt: AnswerReceipt }) {
   const { sources = [], fields = [], model = '', earlier = 0, left_out = 0, partial } = receipt;
   const shown = useSignal(quoted);
-  const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // For other members, most sources are empty.
+  const named = sources.flatMap((s, i) => (s.seq ? i + 1 : [])); // Most sources are redacted for other members.
   const chats = [...new Set(sources.map((s) => dialog(s.parent_id ?? s.conversation_id ?? 0)))].flatMap((d) =>
     d ? titleOf(d) : [],
   );

@@ -1,4 +1,5 @@
-// The section "Ask": what the person has missed, and the assistants. On a server without a model the overview is all of it.
+// The Ask section: the catch-up overview and the assistants. If the server has no assistants, only the
+// overview is shown.
 
 import Overview from '../catchup/overview.tsx';
 import { directWith } from '../dialogs/direct.ts';

@@ -1,4 +1,4 @@
-// The page of the settings about assistants: what the person has agreed to, and what the server has noted of their questions.
+// The assistant settings page: consents and question history.
 
 import { call, connected } from '../api/socket.ts';
 import type { GeneratedEnding, UseItem } from '../api/types.gen.ts';
@@ -15,7 +15,7 @@ import { strings } from './strings.ts';
 
 export function AssistantSettings() {
   const [asking, keeping] = [purpose, improvementPurpose].map((p) => consents.value.find((c) => c.purpose === p));
-  const withdraw = (purpose: string) => void consents.does('Consents.Withdraw', { purpose }).catch(() => {}); // The page shows the server's sentence.
+  const withdraw = (purpose: string) => void consents.does('Consents.Withdraw', { purpose }).catch(() => {}); // The outbox reports the error.
   const keep = () =>
     void consents.does('Consents.Give', { purpose: improvementPurpose, version: keeping?.version }).catch(() => {});
   return (

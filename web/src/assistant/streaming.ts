@@ -1,5 +1,5 @@
-// The answers that are growing in the open chat. Their pieces are signals, which may be lost, so the server is asked whenever
-// something may be missing. Nothing of them is kept on the device.
+// Tracks streaming answers in the open chat. Chunks arrive as signals and may be lost, so missing text is
+// fetched from the server. Partial answers are never persisted.
 
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
@@ -10,29 +10,35 @@ import { hasGap, applyChunk, type PartialAnswer } from './chunks.ts';
 
 export const streamingAnswers = perConversation<readonly PartialAnswer[]>([]);
 
-/** After so many ms without a piece the server is asked: the last ones may have been lost. */
+/** Poll the server after this many milliseconds without a chunk, in case the latest chunks were lost. */
 const quiet = 3000;
 
-/** An answer that has ended unheard stays for so many ms, until its message has come. */
+/**
+ * If the AnswerEnded event was missed, keep the answer visible for this many milliseconds while its
+ * message syncs.
+ */
 const lingers = 1500;
 
-/** useStreamingAnswers follows the answers of a conversation while a screen is open. */
+/**
+ * useStreamingAnswers returns a conversation's streaming answers, and tracks them while the component is
+ * mounted.
+ */
 export function useStreamingAnswers(conversation: number): readonly PartialAnswer[] {
   useEffect(() => new AnswerTracker(conversation).begin(), [conversation]);
   return streamingAnswers(conversation).value;
 }
 
-/** stop ends an answer. It does not wait in the outbox: by then there would be nothing to stop. */
+/** stop cancels an answer. It bypasses the outbox, because the answer would be finished before a retry. */
 export const stop = (conversation_id: number, question: number) =>
   void call('Assistants.Stop', { conversation_id, question }).catch((no: Error) => {
     lastError.value = no.message;
   });
 
-/** AnswerTracker has one question on its way at a time. */
+/** AnswerTracker keeps a conversation's streaming answers up to date, with at most one request in flight. */
 class AnswerTracker {
   private readonly conversation: number;
-  private readonly ended = new Set<number>(); // A reply can be older than the event that ends its answer.
-  private heard = 0; // When the last piece came, by this device's clock.
+  private readonly ended = new Set<number>(); // Keeps stale responses from reviving finished answers.
+  private heard = 0; // The local time of the last chunk.
   private asking = false;
   private again = false;
   private gone = false;
@@ -77,7 +83,7 @@ class AnswerTracker {
         for (const { question } of this.all()) await this.fill(question);
       }
     } catch {
-      /* The next piece, silence or connection asks again. */
+      /* The next chunk, poll or reconnect retries. */
     } finally {
       this.asking = false;
     }
@@ -96,7 +102,7 @@ class AnswerTracker {
     }
   }
 
-  /** fill asks for what is missing of a text, for as long as that helps. */
+  /** fill fetches an answer's missing text until there is no gap or a request makes no progress. */
   private async fill(question: number) {
     for (let now = this.find(question); now && hasGap(now); ) {
       const had = now.text.length;
@@ -106,7 +112,10 @@ class AnswerTracker {
     }
   }
 
-  /** change returns the answer as it is then. With an assistant, one that is not known yet is added. */
+  /**
+   * change updates an answer and returns the result. An unknown answer is added only if `assistant` is
+   * given.
+   */
   private change(
     question: number,
     how: (answer: PartialAnswer) => PartialAnswer,

@@ -1,4 +1,4 @@
-// With an assistant, the same things can be put to it: a press lets it read them, for one question.
+// Buttons that share the displayed content with an assistant for a single question.
 
 import { askAbout, type GrantScope } from '../assistant/ask.ts';
 import { assistantForScope } from '../assistant/catalog.ts';
@@ -22,7 +22,7 @@ export function AskAssistant({ about, question, label }: Props) {
   );
 }
 
-/** messageGrant is the grant for some messages. */
+/** messageGrant returns a grant scope that covers only the given messages. */
 export const messageGrant = (all: readonly { conversation_id?: number; seq?: number }[]): GrantScope => ({
   scope: 'MESSAGES',
   messages: all.map(({ conversation_id, seq }) => ({ conversation_id, seq })),

@@ -1,4 +1,4 @@
-// "Who said what about …": what search finds, by person.
+// Search results grouped by author, for "Who said what about…".
 
 import { call } from '../api/socket.ts';
 import type { FoundMessage } from '../api/types.gen.ts';
@@ -14,9 +14,9 @@ import { Timestamp } from './digest.tsx';
 import { toMessage, affectsMessages, quoteAuthor } from './quotes.ts';
 import { strings } from './strings.ts';
 
-/** The latest so many messages are shown. In a long history a page may be short, so several are asked for. */
+/** Limits per search. In a long history the server may return short pages, so several may be needed. */
 const most = { messages: 50, pages: 4 };
-/** So many of each person are open at first. */
+/** The number of messages shown per author before the list is expanded. */
 const firstFew = 3;
 
 async function find(words: string) {
@@ -34,7 +34,7 @@ async function find(words: string) {
   return { found, forgiven, partial: Boolean(cursor) || unindexed };
 }
 
-/** byPerson puts first who has said most. Posts without an author are those of their channel. */
+/** byPerson groups results by author, largest group first. Posts without an author are grouped by channel. */
 function byPerson(found: readonly FoundMessage[]): [string, FoundMessage[]][] {
   const all = new Map<string, FoundMessage[]>();
   for (const hit of found) {

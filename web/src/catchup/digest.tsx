@@ -1,4 +1,4 @@
-// What was missed in one conversation: who wrote how much, about what, and the messages that matter, each with its reasons.
+// The parts of a conversation's digest: message counts by author, topics and highlighted messages.
 
 import type { Highlight, HighlightReason, MissedResponse } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -42,7 +42,10 @@ export const Topics = ({ of, seek }: { of: MissedResponse; seek: (word: string) 
     </p>
   ) : null;
 
-/** Summarize lets an assistant read the stretch, unless the server would show it nothing of the chat. */
+/**
+ * Summarize offers an assistant's summary of the period. It is hidden for chats that assistants cannot
+ * read.
+ */
 export function Summarize({ of: { conversation_id = 0, since } }: { of: MissedResponse }) {
   const d = dialog(conversation_id);
   if (!d || !since || d.info?.protected || isAssistant(d.peer)) return null;
@@ -76,12 +79,13 @@ const icons: Partial<Record<HighlightReason, IconName>> = {
   ON_TOPIC: 'star',
 };
 
-/** So many reasons are shown. The server sends the best ones first. */
+/** The maximum number of reasons shown per highlight. The server sorts them by importance. */
 const mostReasons = 2;
 
 function HighlightRow({ item: { quote = {}, reasons = [], replies = 0, reactions = 0 } }: { item: Highlight }) {
   const d = dialog(quote.conversation_id!);
-  const named = !d || (d.peer ? quote.by !== d.peer : quote.by || !hasPosts(d)); // Otherwise the name of the chat says who.
+  /** Omit the author if the chat's title already identifies them. */
+  const named = !d || (d.peer ? quote.by !== d.peer : quote.by || !hasPosts(d));
   const because = (r: HighlightReason) =>
     r === 'DISCUSSED' ? strings.replies(replies) : r === 'LIKED' ? strings.reactions(reactions) : strings.reasons[r];
   return (

@@ -1,8 +1,8 @@
-// The ways to what was missed and to reminders. Only this file of the folder is in the first load.
+// Entry points for catch-up and reminders. This is the only file of this directory in the initial bundle.
 
 import { userResource } from '../store/resource.ts';
 
-/** reminderDue says that the time of a reminder has come. The device keeps no more than that. */
+/** Whether any reminder is due. The reminders themselves are not stored on the device. */
 export const reminderDue = userResource({
   key: 'due',
   first: false,
@@ -11,10 +11,13 @@ export const reminderDue = userResource({
   after: (there) => there,
 });
 
-/** openMissed shows what matters in a conversation after a seq; by default, in what is unread. */
+/** openMissed shows highlights of the messages after seq `after`, or of the unread messages by default. */
 export const openMissed = async (conversation: number, after?: number) =>
   (await import('./missed.tsx')).showMissed(conversation, after);
 
-/** openRemind asks when to bring back a message, which was written at some time. */
+/**
+ * openRemind opens the reminder sheet for a message. `at` is its send time, used to resolve relative dates
+ * in `text`.
+ */
 export const openRemind = async (conversation: number, seq: number, text = '', at = 0) =>
   (await import('./remind.tsx')).showReminderSheet(conversation, seq, text, at);

@@ -1,4 +1,4 @@
-// "What did I miss?" in one conversation.
+// The "What did I miss?" sheet for one conversation.
 
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
@@ -17,7 +17,7 @@ import { strings } from './strings.ts';
 const day = 86_400_000;
 
 export function showMissed(conversation_id: number, after?: number) {
-  // The stretch is fixed now, because the chat behind the sheet goes on marking messages as read.
+  // Capture the range now, because the chat behind the sheet keeps marking messages as read.
   const state = dialog(conversation_id)?.state;
   const read = after ?? (state?.unread ? (state.read ?? 0) : undefined);
   const stretches = {
@@ -54,7 +54,8 @@ function MissedRange({ request }: { request: MissedRequest }) {
     () => call('Catchup.Missed', request),
     (event): boolean => affectsMessages(event, quotesOf(answer.peek())),
   );
-  const missed = connected.value ? answer.value : null; // Without a connection nobody would say that a message was deleted.
+  /** Hide quotes while offline, because the client would not learn about deletions. */
+  const missed = connected.value ? answer.value : null;
   const seek = (word: string) => {
     closeSheet();
     searchIn(request.conversation_id!);

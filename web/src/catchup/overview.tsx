@@ -1,4 +1,5 @@
-// What needs no model: who said what, the person's reminders, and what they have missed in all their chats.
+// The catch-up overview: search by author, highlights from all chats, and reminders. It works without a
+// language model.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -17,7 +18,7 @@ import { Reminders } from './reminders.tsx';
 import { ResultsByAuthor } from './by-author.tsx';
 import { strings } from './strings.ts';
 
-/** sought outlasts the screen, so that Back returns to what was found. It is never stored. */
+/** The search query. It outlives the component so that Back restores the results, but is never persisted. */
 const sought = signal('');
 
 export default function Overview() {
@@ -81,7 +82,10 @@ export default function Overview() {
   );
 }
 
-/** New messages are taken in at most once in so many ms: the list is not to move while it is read. */
+/**
+ * The minimum time between refreshes for new messages, in milliseconds. It keeps the list steady while the
+ * user reads.
+ */
 const calm = 10_000;
 
 function AllChats({ seek }: { seek: (word: string) => void }) {

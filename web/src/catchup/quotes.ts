@@ -1,4 +1,5 @@
-// Quotes of messages. They are never kept on the device, and are asked for again when one of them may have changed.
+// Helpers for quoted messages. Quotes are never persisted, and are refetched when a quoted message may
+// have changed.
 
 import type { Quote } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
@@ -21,7 +22,10 @@ export const toMessage = ({ conversation_id = 0, seq = 0, parent_id, post }: Mes
       ? toTribe(conversation_id, ...(seq ? [seq] : []))
       : toChat(conversation_id, seq);
 
-/** affectsMessages says whether an event may have changed one of some messages, or who may read it. */
+/**
+ * affectsMessages reports whether an event may have changed the content or visibility of any of the
+ * messages.
+ */
 export const affectsMessages = (event: SyncEvent, all: readonly MessageRef[]) =>
   all.some(
     ({ conversation_id, seq, parent_id }) =>
@@ -35,7 +39,7 @@ export function quoteAuthor({ conversation_id = 0, by = '' }: MessageRef): strin
   return by === me.value ? t.you : d ? authorOf(d, { by, body: {} }) : nameOf(person(by));
 }
 
-/** quoteText is what a quote says, or else what it is. */
+/** quoteText returns a quote's preview text, including its media type if it has one. */
 export function quoteText({ text, type = '', forwarded, generated }: Quote): string {
   const kinds: Record<string, string> = {
     image: t.photo,

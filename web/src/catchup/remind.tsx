@@ -1,4 +1,4 @@
-// Asks when a message is to come back.
+// The sheet for choosing a reminder's time.
 
 import { useSignal } from '@preact/signals';
 import { Icon, type IconName } from '../ui/icons.tsx';
@@ -21,7 +21,7 @@ interface Choice {
 
 export async function showReminderSheet(conversation_id: number, seq: number, text: string, written: number) {
   const now = serverNow();
-  const named = await parseTimes(text, written || now, now).catch(() => []); // Offline, the parser may be missing.
+  const named = await parseTimes(text, written || now, now).catch(() => []); // The parser may not load offline.
   const monday = new Date(now);
   monday.setDate(monday.getDate() + 7 - ((monday.getDay() + 6) % 7));
   const choices: Choice[] = [

@@ -1,4 +1,4 @@
-// The person's reminders: as a list, and above every screen when their time has come.
+// The reminder list, and the banner for due reminders.
 
 import { call, connected } from '../api/socket.ts';
 import type { ReminderItem } from '../api/types.gen.ts';
@@ -13,7 +13,10 @@ import { openRemind } from './entry.ts';
 import { toMessage, affectsMessages, quoteText, quoteAuthor } from './quotes.ts';
 import { strings } from './strings.ts';
 
-/** useReminders returns undefined until they are known. Nothing of a hidden chat is shown, also if it was hidden since. */
+/**
+ * useReminders returns the user's reminders, or undefined while loading. It omits quotes from hidden
+ * chats.
+ */
 function useReminders(): readonly ReminderItem[] | undefined {
   const [answer] = useQuery(
     async () => (await call('Reminders.List', {})).reminders ?? [],

@@ -1,4 +1,4 @@
-// The strings of catching up. They are loaded with its screens, in the language of the page.
+// Lazily loads the strings for the catch-up and reminder screens in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import './catchup.css';

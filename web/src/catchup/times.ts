@@ -1,4 +1,4 @@
-// Finds the times that a text names, in English, Russian and Chinese.
+// Extracts dates and times from English, Russian and Chinese text.
 
 export interface ParsedTime {
   at: number;
@@ -6,14 +6,14 @@ export interface ParsedTime {
   exact: boolean;
 }
 
-/** Only the beginning of a text is read, and only so many times are offered. */
+/** Limits on the characters parsed and the times suggested. */
 const mostChars = 1000;
 const mostTimes = 2;
-/** A day without an hour means its morning. */
+/** The default hour for a date without a time. */
 const morning = 9;
 const year = 366 * 86_400_000;
 
-/** The parser goes by the script of the text, because people also read languages other than that of their page. */
+/** parserFor selects a parser by the text's script, because a message may not be in the UI language. */
 const parserFor = (text: string) =>
   /\p{sc=Han}/u.test(text)
     ? import('chrono-node/zh')
@@ -21,7 +21,10 @@ const parserFor = (text: string) =>
       ? import('chrono-node/ru')
       : import('chrono-node/en');
 
-/** parseTimes returns the times that are still ahead. "Tomorrow" counts from when the text was written, in the zone of this device. */
+/**
+ * parseTimes returns the future times mentioned in `text`. Relative dates such as "tomorrow" are resolved
+ * against `written`, in the device's time zone. All times are Unix milliseconds.
+ */
 export async function parseTimes(text: string, written: number, now: number): Promise<ParsedTime[]> {
   const { casual } = await parserFor(text);
   const all = casual

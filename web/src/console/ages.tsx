@@ -1,4 +1,4 @@
-// People who may be too young, and what the operator decides about them.
+// The review queue for users reported as underage.
 
 import { noPolling, tenant, useQuery } from './api.ts';
 import { formatDateTime } from './metrics.ts';
@@ -25,32 +25,28 @@ const bands: Record<string, string> = {
   adult: 'Adult',
 };
 
-export const ageOf = (a: Age) => `${bands[a.band] ?? 'Not given'}${a.checked ? ', checked' : ''}`;
+export const ageOf = (a: Age) => `${bands[a.band] ?? 'Not provided'}${a.checked ? ', verified' : ''}`;
 
 export function Ages() {
   const [after, pages] = usePages();
   return (
     <Page
       title="Age reports"
-      says="Others say that these people are too young. Open one to read why, and to decide."
+      says="Users reported as underage. Select a user to review the reports."
       asked={useQuery<ResultPage<ReportedUser>>('ages', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
           <Card>
             <Table
-              of="Reported people"
+              of="Reported users"
               rows={page.items}
-              none={['flag', 'Nobody waits for a decision.']}
+              none={['flag', 'No pending age reports.']}
               columns={[
                 ['User', (d) => <UserLink id={d.id} />],
-                [
-                  'State',
-                  (d) =>
-                    d.frozen ? <span class="chip bad">Frozen</span> : <span class="chip">Can use the server</span>,
-                ],
+                ['Status', (d) => (d.frozen ? <span class="chip bad">Frozen</span> : <span class="chip">Active</span>)],
                 ['Reports', (d) => d.reports, 'num'],
-                ['Since', (d) => formatDateTime(d.since), 'num'],
+                ['Reported', (d) => formatDateTime(d.since), 'num'],
               ]}
             />
           </Card>
@@ -61,7 +57,7 @@ export function Ages() {
   );
 }
 
-/** AgeReports are those about one person. does changes something about that person. */
+/** AgeReports lists the age reports about one user. `does` runs an admin action on that user. */
 export function AgeReports({
   id,
   age,
@@ -76,7 +72,7 @@ export function AgeReports({
       title,
       says,
       button,
-      field: 'Birth date and, if it matters, country: 2012-05-31 DE',
+      field: 'Birth date and optional country, e.g. 2012-05-31 DE',
       does: (text) => {
         const [birth_date, country] = text.trim().split(/\s+/);
         does('age', { birth_date, country, erase }, 'Done.');
@@ -90,30 +86,30 @@ export function AgeReports({
         <>
           {age.doubted && (
             <button class="button little" onClick={() => does('dismiss-reports', {}, 'Dismissed.')}>
-              The age is right
+              Dismiss reports
             </button>
           )}
           <button
             class="button little"
             onClick={byDate(
               `Correct the age of ${id}?`,
-              'Only the age group is stored. The reports are deleted.',
-              'Correct',
+              'Only the age group is stored. The reports will be deleted.',
+              'Save',
               false,
             )}
           >
-            Correct it
+            Correct age
           </button>
           <button
             class="button little bad"
             onClick={byDate(
               `Erase ${id}?`,
-              'If they are too young by this date, everything about them is deleted at once. Nobody can take that back.',
+              'If this birth date makes the user underage, all their data is deleted immediately. This can’t be undone.',
               'Erase',
               true,
             )}
           >
-            Too young
+            Erase as underage
           </button>
         </>
       }
@@ -121,19 +117,19 @@ export function AgeReports({
       <Table
         of="Reports"
         rows={age.reports}
-        none={['flag', 'There are none.']}
+        none={['flag', 'No reports.']}
         columns={[
           [
-            'By',
+            'Reporter',
             (r) => (
               <>
                 <UserLink id={r.by} />
-                {r.close && <p class="small faint">their friend or contact</p>}
+                {r.close && <p class="small faint">friend or contact of this user</p>}
               </>
             ),
           ],
-          ['Why', (r) => <bdi>{r.reason}</bdi>, 'long'],
-          ['When', (r) => formatDateTime(r.at), 'num'],
+          ['Reason', (r) => <bdi>{r.reason}</bdi>, 'long'],
+          ['Time', (r) => formatDateTime(r.at), 'num'],
         ]}
       />
     </Card>

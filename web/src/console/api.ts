@@ -1,9 +1,12 @@
-// The way to the server. The console asks only what an operator can also ask at their socket.
+// The console's API client. It uses the same endpoints that operators can call on the admin socket.
 
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 
-/** storage has the page's half of the session; the other one is a cookie. Without storage it lasts as long as the page. */
+/**
+ * Stores the session secret that must accompany the session cookie. Without localStorage, a reload ends
+ * the session.
+ */
 const storage: Record<string, string | undefined> = (() => {
   try {
     return localStorage;
@@ -12,15 +15,15 @@ const storage: Record<string, string | undefined> = (() => {
   }
 })();
 
-/** signInError is why the operator is not signed in; undefined: they are. */
+/** The reason that the operator is signed out, or undefined while signed in. */
 export const signInError = signal<string | undefined>(undefined);
 
-/** tenant is the one that the pages are about. */
+/** The name of the selected tenant. */
 export const tenant = signal('');
 
 async function send<T>(method: string, path: string, body?: object, secret = storage.session): Promise<T> {
   const silent = () => {
-    throw new Error('The server does not answer.');
+    throw new Error('The server is not responding.');
   };
   const answer = await fetch(path, {
     method,
@@ -34,7 +37,7 @@ async function send<T>(method: string, path: string, body?: object, secret = sto
   throw new Error(why);
 }
 
-/** apiRequest is a GET without a body, and a POST with one. */
+/** apiRequest calls an admin endpoint, using POST if there is a body and GET otherwise. */
 export const apiRequest = <T>(path: string, body?: object) => send<T>(body ? 'POST' : 'GET', `/admin/${path}`, body);
 
 export function curl(socket: string, path: string, body?: object) {
@@ -42,7 +45,7 @@ export function curl(socket: string, path: string, body?: object) {
   return `curl --unix-socket ${quoted(socket)} http://localhost/admin/${path}${body ? ` --json ${quoted(JSON.stringify(body))}` : ''}`;
 }
 
-/** signIn uses the link in the address, unless this browser has used it already. */
+/** signIn exchanges the key in the URL for a session, unless this browser has already used that key. */
 export async function signIn() {
   const key = /^#key=(\w+)/.exec(location.hash)?.[1];
   if (key) history.replaceState(null, '', '#/');
@@ -56,12 +59,12 @@ export async function signIn() {
 }
 
 export async function signOut() {
-  await send('DELETE', '/console/session').catch(() => {}); // The cookie alone opens nothing.
+  await send('DELETE', '/console/session').catch(() => {}); // The cookie is useless without the secret.
   delete storage.session;
   signInError.value = 'You are signed out.';
 }
 
-/** Query is a question with its latest answer. If it has failed, the answer before stays. */
+/** Query is a request and its latest result. After a failure, `answer` keeps the last successful response. */
 export interface Query<T> {
   path: string;
   body?: object;
@@ -70,10 +73,13 @@ export interface Query<T> {
   again(): void;
 }
 
-/** A question without an answer for so many ms is reported. */
+/** A warning is shown if a request takes longer than this many milliseconds. */
 const requestTimeout = 10_000;
 
-/** useQuery asks, and again after each pause while the page is visible. next may change the body by the last answer. */
+/**
+ * useQuery polls an endpoint while the page is visible. `pause` returns the delay in milliseconds, or 0 to
+ * stop. `next` derives fields of the next request from the last response.
+ */
 export function useQuery<T>(
   path: string,
   body?: object,
@@ -90,7 +96,7 @@ export function useQuery<T>(
     };
     const turn = async (first?: boolean) => {
       if (first || !document.hidden) {
-        const late = setTimeout(show, requestTimeout, 'The server is slow to answer.');
+        const late = setTimeout(show, requestTimeout, 'The server is responding slowly.');
         await apiRequest<T>(path, answer && next ? { ...body, ...next(answer) } : body).then(
           (a) => {
             answer = a;
@@ -111,5 +117,5 @@ export function useQuery<T>(
   return { path, body, ...(got.question === question && got), again: () => setRound((n) => n + 1) };
 }
 
-/** noPolling is the pause of what is not asked again by itself, for example because each look is recorded. */
+/** noPolling is a `pause` for useQuery that disables polling, for example because every request is audited. */
 export const noPolling = () => 0;

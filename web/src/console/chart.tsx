@@ -1,4 +1,4 @@
-// Messages a second and how long they take, with restarts and backups marked.
+// A chart of message throughput and latency, annotated with restarts and backups.
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -14,13 +14,13 @@ import {
   type MetricHistory,
 } from './metrics.ts';
 
-/** In px: the height of the lines, and the room around them and for a label. */
+/** The plot height, margins and label width, in pixels. */
 const [height, side, above, below, labelRoom] = [220, 44, 24, 26, 110];
 const rules = [0, 1, 2, 3];
 
 const highest = (past: MetricHistory, figure: Metric) => Math.max(0, ...past.points.map((p) => p.figures[figure] ?? 0));
 
-/** A single point is drawn as a dot. */
+/** line returns an SVG path. The trailing h0 makes a single point visible as a dot. */
 const line = (run: number[][]) => `M${run.map((p) => p.map((n) => n.toFixed(1)).join(' ')).join('L')}h0`;
 
 export function Chart({ past, until }: { past: MetricHistory; until: string }) {
@@ -33,7 +33,7 @@ export function Chart({ past, until }: { past: MetricHistory; until: string }) {
     return () => sizes.disconnect();
   }, []);
   const [to, width] = [Date.parse(until), full.value - 2 * side];
-  const least = (to - Date.parse(past.from)) / 10; // A young server fills the chart with what it has.
+  const least = (to - Date.parse(past.from)) / 10; // Zoom in up to 10x if the history is short.
   const from = Math.min(to - least, ...[...past.points, ...past.marks].map((p) => Date.parse(p.at)));
   const x = (at: number | string) => ((new Date(at).getTime() - from) / (to - from)) * width;
   const [rate, time] = (['messages_per_second', 'send_ms'] as const).map((figure) => {
@@ -52,16 +52,16 @@ export function Chart({ past, until }: { past: MetricHistory; until: string }) {
         <h2 class="grow">
           {near
             ? `${formatTimestamp(near.at)} · disk ${formatNumber(near.figures.disk_ms)} ms · ${formatNumber(near.figures.cores_used)} cores`
-            : 'Messages and how long they take'}
+            : 'Throughput and latency'}
         </h2>
-        <span class="key a">{near && formatNumber(near.figures.messages_per_second)} messages a second</span>
+        <span class="key a">{near && formatNumber(near.figures.messages_per_second)} messages/s</span>
         <span class="key b">{near && formatNumber(near.figures.send_ms)} ms, p99</span>
       </header>
       <svg
         ref={box}
         height={above + height + below}
         role="img"
-        aria-label={`At most ${formatNumber(highest(past, 'messages_per_second'))} messages a second; the slowest took ${formatNumber(highest(past, 'send_ms'))} ms`}
+        aria-label={`Peak throughput ${formatNumber(highest(past, 'messages_per_second'))} messages per second; peak p99 latency ${formatNumber(highest(past, 'send_ms'))} ms`}
         onPointerMove={(e) => {
           pointer.value = e.clientX - box.current!.getBoundingClientRect().left - side;
         }}
@@ -97,7 +97,7 @@ export function Chart({ past, until }: { past: MetricHistory; until: string }) {
   );
 }
 
-/** Annotations that are close together share a label. */
+/** Annotations marks restarts and backups. Marks that are close together share a label. */
 function Annotations({ marks, x }: { marks: MetricHistory['marks']; x: (at: string) => number }) {
   const groups: MetricHistory['marks'][] = [];
   for (const m of marks) {
@@ -117,7 +117,7 @@ function Annotations({ marks, x }: { marks: MetricHistory['marks']; x: (at: stri
   ));
 }
 
-/** Sparkline shows the last points of a figure, from 0 up. */
+/** Sparkline plots the last 40 values of a metric on a scale that starts at zero. */
 export function Sparkline({ past, figure }: { past: MetricHistory; figure: Metric }) {
   const values = lineSegments(past, figure)
     .flat()

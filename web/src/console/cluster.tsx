@@ -1,4 +1,4 @@
-// The nodes of a cluster, as this one sees them.
+// The status of the cluster's nodes, as seen by the current node.
 
 import { Icon } from '../ui/icons.tsx';
 import { useQuery } from './api.ts';
@@ -30,25 +30,25 @@ interface Status {
 
 const State = ({ running, ready, away_ms = 0 }: Node) => (
   <span class={`chip ${ready ? 'good' : running ? 'warn' : 'bad'}`}>
-    {ready ? 'ready' : running ? 'not ready' : `away for ${formatDuration(away_ms)}`}
+    {ready ? 'ready' : running ? 'not ready' : `down for ${formatDuration(away_ms)}`}
   </span>
 );
 
-/** Of a node that is away the server has what it heard last, which would mislead. */
+/** ifRunning shows a dash for a node that is down, because its last reported values are stale. */
 const ifRunning = (cell: (n: Node) => string) => (n: Node) => (n.running ? cell(n) : '–');
 
-/** The warnings are notices of this page, so Page shows them. */
+/** Cluster lists the nodes. Cluster warnings arrive as notices, which Page renders. */
 export const Cluster = () => (
   <Page
     title="Cluster"
-    says="Each node has all data. A cluster works while most of its nodes with a vote do."
+    says="Every node stores a full copy of the data. The cluster is available while a majority of voters are up."
     asked={useQuery<Status>('cluster', undefined, () => 1000)}
   >
     {({ node, leader, nodes, spare, verdict }) =>
       nodes.length ? (
         <>
           <PropertyList
-            all={{ Safety: verdict, Leader: leader ?? 'none', 'Spare nodes': Math.max(0, spare), 'Seen from': node }}
+            all={{ Health: verdict, Leader: leader ?? 'none', 'Spare nodes': Math.max(0, spare), 'Current node': node }}
           />
           <Card>
             <Table
@@ -57,14 +57,14 @@ export const Cluster = () => (
               none={['globe', '']}
               columns={[
                 ['Node', (n) => n.name],
-                ['State', State],
+                ['Status', State],
                 ['Role', (n) => (n.role === 'leader' ? <b>leader</b> : n.role)],
-                ['Entries behind', ifRunning((n) => formatNumber(n.behind)), 'num'],
+                ['Lag (entries)', ifRunning((n) => formatNumber(n.behind)), 'num'],
                 ['Clients', ifRunning((n) => formatNumber(n.connections)), 'num'],
-                ['Free', ifRunning((n) => formatBytes(n.free_bytes)), 'num'],
-                ['Clock ahead', ifRunning((n) => `${n.ahead_ms} ms`), 'num'],
+                ['Free disk', ifRunning((n) => formatBytes(n.free_bytes)), 'num'],
+                ['Clock offset', ifRunning((n) => `${n.ahead_ms} ms`), 'num'],
                 ['Version', (n) => n.version || '–'],
-                ['Backup', (n) => formatDateTime(n.backup)],
+                ['Last backup', (n) => formatDateTime(n.backup)],
                 ['Address', (n) => n.address],
               ]}
             />
@@ -87,8 +87,8 @@ export const Cluster = () => (
               <b>{verdict}</b>
             </p>
             <p class="soft">
-              Three nodes survive the loss of one. This server goes on serving while it grows. Run this on its machine,
-              with the address at which the others reach it:
+              A three-node cluster tolerates one node failure. To add a node without downtime, run this on the server,
+              using an address that other nodes can reach:
             </p>
             <code>kith cluster invite --listen 10.0.0.1:8004</code>
           </div>

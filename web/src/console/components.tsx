@@ -1,4 +1,4 @@
-// What the pages of the console are made of.
+// Components shared by the console's pages.
 
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -33,7 +33,7 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
           class="button little"
           onClick={() =>
             copy().then(
-              () => showToast('Copied. Run it on the server’s machine.'),
+              () => showToast('Copied. Run it on the server.'),
               () => showToast(command),
             )
           }
@@ -57,7 +57,7 @@ export function Page<T>({ title, says, tools, asked, children }: PageProps<T>) {
         <p class="strip" role="alert">
           <Icon name="warn" />
           {asked.failed}
-          {asked.answer && ' What you see is from before.'}
+          {asked.answer && ' The data below may be out of date.'}
         </p>
       )}
       {asked.answer && children(asked.answer)}
@@ -95,7 +95,10 @@ export const Card = ({
   </section>
 );
 
-/** A Column has words, unless it says that it has a number or a long text. One without a name has buttons. */
+/**
+ * Column describes a table column. The default kind is short text. An empty name marks a column of action
+ * buttons.
+ */
 export type Column<T> = [name: string, cell: (row: T) => ComponentChildren, kind?: 'num' | 'long'];
 
 export function Table<T>({
@@ -177,7 +180,7 @@ export const Tabs = ({
   </div>
 );
 
-/** InputForm is one field and one button. */
+/** InputForm is a form with one text field and a submit button. */
 export function InputForm({
   field,
   optional,
@@ -218,7 +221,7 @@ export function InputForm({
   );
 }
 
-/** useFilter returns a field, and whether a row has what is in it. */
+/** useFilter returns a search field and a predicate that matches rows against its text. */
 export function useFilter(): [ComponentChildren, (row: object) => boolean] {
   const text = useSignal('');
   const wanted = text.value.trim().toLowerCase();
@@ -243,7 +246,7 @@ export interface ResultPage<T> {
   next?: number;
 }
 
-/** usePages returns where the current page of a list begins, and the buttons that lead to others. */
+/** usePages returns the current page's cursor and a function that renders the Previous and Next buttons. */
 export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren] {
   const before = useSignal<At[]>([]);
   const now = before.value;
@@ -298,7 +301,7 @@ export function showToast(what: string) {
   }, toldFor);
 }
 
-/** runAction changes something, and says how it went. */
+/** runAction sends an admin request, and shows `done` or the error in a toast. */
 export const runAction = (path: string, body: object, done: string) =>
   apiRequest(path, body).then(
     () => showToast(done),
@@ -313,10 +316,10 @@ interface Confirmation {
   does: (text: string) => void;
 }
 
-/** confirmation is what the operator is asked before something happens to a person. */
+/** The open confirmation dialog, if any. */
 export const confirmation = signal<Confirmation | undefined>(undefined);
 
-/** Overlays is what lies over the page. */
+/** Overlays renders the confirmation dialog and toasts. */
 export const Overlays = () => (
   <>
     {confirmation.value && <ConfirmDialog {...confirmation.value} />}

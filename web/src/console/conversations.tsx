@@ -1,4 +1,4 @@
-// Conversations, and what happens in them. The server sends no content here.
+// The conversation and live event pages. Their endpoints return only metadata, never message content.
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
@@ -36,7 +36,7 @@ export function Conversations() {
       title="Conversations"
       says={
         <>
-          The console shows no messages. <AuditNotice />
+          Message content is not shown. <AuditNotice />
         </>
       }
       asked={useQuery<ResultPage<ConversationInfo>>('conversations', { tenant: tenant.value, after }, noPolling)}
@@ -44,7 +44,7 @@ export function Conversations() {
       {(page) => (
         <>
           <InputForm
-            field="Number of a conversation"
+            field="Conversation ID"
             button="Find"
             does={(id) => {
               location.hash = `#/conversations/${encodeURIComponent(id.replace(/^c:/, ''))}`;
@@ -54,14 +54,14 @@ export function Conversations() {
             <Table
               of="Conversations"
               rows={page.items}
-              none={['chats', 'There are none.']}
+              none={['chats', 'No conversations.']}
               columns={[
-                ['Number', (c) => <ConversationLink id={c.id} />],
+                ['ID', (c) => <ConversationLink id={c.id} />],
                 ['Type', (c) => c.type],
                 ['Name', (c) => <bdi>{c.name}</bdi>, 'long'],
                 ['Members', (c) => formatNumber(c.size), 'num'],
                 ['Messages', (c) => formatNumber(c.messages), 'num'],
-                ['Last event', (c) => formatDateTime(c.active), 'num'],
+                ['Last activity', (c) => formatDateTime(c.active), 'num'],
               ]}
             />
           </Card>
@@ -85,19 +85,19 @@ export function Conversation({ id }: { id: string }) {
         <>
           <PropertyList
             all={{
-              Number: c.id,
+              ID: c.id,
               Type: c.type,
               Members: formatNumber(c.size),
-              'Messages ever sent': formatNumber(c.messages),
+              'Total messages': formatNumber(c.messages),
               Created: formatDateTime(c.created),
-              'Last event': formatDateTime(c.active),
+              'Last activity': formatDateTime(c.active),
             }}
           />
           <Card title="Members">
             <Table
               of="Members"
               rows={c.members.items}
-              none={['people', 'Nobody is a member.']}
+              none={['people', 'No members.']}
               columns={[
                 ['User', (m) => <UserLink id={m.user} />],
                 ['Role', (m) => m.role],
@@ -122,7 +122,7 @@ interface Tail {
   missed?: boolean;
 }
 
-/** The page keeps so many events, and asks for more after so many ms. */
+/** The maximum number of events to keep, and the polling interval in milliseconds. */
 const [mostEvents, liveEvery] = [200, 1000];
 
 export function Live() {
@@ -145,10 +145,10 @@ export function Live() {
   }, [asked.answer]);
   return (
     <Page
-      title="Live"
+      title="Live events"
       says={
         <>
-          Who does what, and where, without content. <AuditNotice />
+          Events in real time, without message content. <AuditNotice />
         </>
       }
       asked={{ ...asked, body: { ...asked.body, after: asked.answer?.after } }}
@@ -163,19 +163,19 @@ export function Live() {
                 paused.value = paused.value ? undefined : seen.value;
               }}
             >
-              {paused.value ? 'Go on' : 'Pause'}
+              {paused.value ? 'Resume' : 'Pause'}
             </button>
-            {missed.value && <span class="chip warn">Some events were left out</span>}
+            {missed.value && <span class="chip warn">Some events were skipped</span>}
           </div>
           <Card>
             <Table
               of="Events"
               rows={(paused.value ?? seen.value).filter(has)}
-              none={['clock', 'Waiting for something to happen.']}
+              none={['clock', 'Waiting for events…']}
               columns={[
-                ['When', (h) => formatTimestamp(h.event.at)],
+                ['Time', (h) => formatTimestamp(h.event.at)],
                 ['Event', (h) => h.event.type],
-                ['By', (h) => <UserLink id={h.event.by} />],
+                ['User', (h) => <UserLink id={h.event.by} />],
                 ['Conversation', (h) => <ConversationLink id={h.conversation_id} />, 'num'],
                 ['Seq', (h) => h.event.seq, 'num'],
               ]}

@@ -1,4 +1,4 @@
-// What the server sends: webhooks, dead letters, and the codes of a development server.
+// The pages for webhooks, dead letters and a development server's verification codes.
 
 import { useEffect } from 'preact/hooks';
 import { noPolling, tenant, useQuery } from './api.ts';
@@ -37,17 +37,17 @@ export function Webhooks() {
     runAction(
       'webhooks/again',
       { tenant: tenant.value, conversation_id: a?.conversation_id, seq: a?.seq },
-      'On its way. The answer appears at the top of the list.',
+      'Sending. The response will appear at the top of the list.',
     ).then(asked.again);
   return (
     <Page
       title="Webhooks"
-      says="An event that was never delivered is tried again by itself; “Send again” tries once, with the same webhook-id. The body of an answer is not kept, because it may repeat a message."
+      says="Failed deliveries are retried automatically. “Resend” makes one attempt with the same webhook-id. Response bodies are not stored, because they may contain message content."
       asked={asked}
       tools={
         Boolean(asked.answer?.waiting) && (
           <button class="button little main" onClick={() => again()}>
-            Try all now
+            Retry all
           </button>
         )
       }
@@ -58,35 +58,35 @@ export function Webhooks() {
             <PropertyList
               all={{
                 Endpoint: host,
-                'Last answer': attempts?.[0] ? <AttemptResult to={attempts[0]} /> : '–',
-                'Failures in a row': formatNumber(failures),
-                Waiting: count(waiting, 'conversation'),
+                'Last response': attempts?.[0] ? <AttemptResult to={attempts[0]} /> : '–',
+                'Consecutive failures': formatNumber(failures),
+                Pending: count(waiting, 'conversation'),
               }}
             />
           )}
-          <Card title={configured ? 'Latest attempts' : undefined}>
+          <Card title={configured ? 'Recent attempts' : undefined}>
             <Table
               of="Attempts"
               rows={attempts ?? []}
               none={[
                 'hook',
                 configured
-                  ? 'Nothing was sent since the server started.'
-                  : `There is no webhook. Set url and secret in [tenants.${tenant.value}.webhook], and send the server SIGHUP.`,
+                  ? 'No deliveries since the server started.'
+                  : `No webhook configured. Set url and secret in [tenants.${tenant.value}.webhook], then send SIGHUP to the server.`,
               ]}
               columns={[
-                ['When', (a) => formatTimestamp(a.at)],
+                ['Time', (a) => formatTimestamp(a.at)],
                 ['Event', (a) => a.type],
                 ['Conversation', (a) => (a.conversation_id ? <ConversationLink id={a.conversation_id} /> : '–')],
                 ['Seq', (a) => a.seq, 'num'],
-                ['Answer', (a) => <AttemptResult to={a} />, 'long'],
-                ['Took', (a) => formatDuration(a.took_ms), 'num'],
+                ['Response', (a) => <AttemptResult to={a} />, 'long'],
+                ['Duration', (a) => formatDuration(a.took_ms), 'num'],
                 [
                   '',
                   (a) =>
                     a.conversation_id > 0 && (
                       <button class="button little" onClick={() => again(a)}>
-                        Send again
+                        Resend
                       </button>
                     ),
                   'num',
@@ -113,13 +113,13 @@ export function DeadLetters() {
   const asked = useQuery<{ total: number; letters: DeadLetter[] }>('deadletters', undefined, noPolling);
   useEffect(() => {
     if (asked.answer) asked.again();
-  }, [report.value.dead_letters > 0]); // Not more often: the server also searches all timers.
+  }, [report.value.dead_letters > 0]); // Refetch rarely, because the request scans all timers.
   const replay = () =>
-    runAction('deadletters/replay', {}, 'They are being delivered again. Those that fail come back.').then(asked.again);
+    runAction('deadletters/replay', {}, 'Replay started. Items that fail again will reappear here.').then(asked.again);
   return (
     <Page
       title="Dead letters"
-      says="Commands within the server, and events for webhooks, that could not be delivered. Mend the reason, then replay them."
+      says="Internal commands and webhook events that could not be delivered. Fix the cause, then replay them."
       asked={asked}
       tools={
         Boolean(asked.answer?.total) && (
@@ -131,21 +131,19 @@ export function DeadLetters() {
     >
       {({ total, letters }) => (
         <Card
-          title={
-            total > letters.length ? `The first ${formatNumber(letters.length)} of ${formatNumber(total)}` : undefined
-          }
+          title={total > letters.length ? `First ${formatNumber(letters.length)} of ${formatNumber(total)}` : undefined}
         >
           <Table
             of="Dead letters"
             rows={letters}
-            none={['check', 'There are none.']}
+            none={['check', 'No dead letters.']}
             columns={[
-              ['For', (l) => l.method],
-              ['From', (l) => l.from],
-              ['Number or seq', (l) => l.number, 'num'],
-              ['Why', (l) => l.reason, 'long'],
+              ['Method', (l) => l.method],
+              ['Source', (l) => l.from],
+              ['Sequence', (l) => l.number, 'num'],
+              ['Error', (l) => l.reason, 'long'],
               ['Sent', (l) => formatTimestamp(l.sent), 'num'],
-              ['Given up', (l) => formatTimestamp(l.parked_at), 'num'],
+              ['Failed', (l) => formatTimestamp(l.parked_at), 'num'],
             ]}
           />
         </Card>
@@ -157,7 +155,7 @@ export function DeadLetters() {
 export const Mailbox = () => (
   <Page
     title="Mailbox"
-    says="A development server sends no mail and no SMS. Its codes are here, the latest first."
+    says="A development server doesn’t send email or SMS. Verification codes appear here, newest first."
     asked={useQuery<{ codes: { at: string; by: string; to: string; code: string }[] }>('mailbox', {}, often)}
   >
     {({ codes }) => (
@@ -165,12 +163,12 @@ export const Mailbox = () => (
         <Table
           of="Codes"
           rows={codes}
-          none={['at', 'Nobody has asked for a code.']}
+          none={['at', 'No codes requested yet.']}
           columns={[
             ['Code', (c) => c.code],
             ['To', (c) => c.to, 'long'],
-            ['By', (c) => c.by],
-            ['When', (c) => formatTimestamp(c.at), 'num'],
+            ['Channel', (c) => c.by],
+            ['Time', (c) => formatTimestamp(c.at), 'num'],
           ]}
         />
       </Card>

@@ -1,4 +1,4 @@
-// The console, for whoever runs the server: a list of pages on the left, one page on the right.
+// The operator console's entry point, routing and sidebar.
 
 import { signal } from '@preact/signals';
 import { render, type ComponentType } from 'preact';
@@ -34,15 +34,15 @@ const places: NavItem[] = [
   { path: 'reports', name: 'Reports', icon: 'shield', All: Reports, One: OneReport },
   { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
   { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
-  { path: 'live', name: 'Live', icon: 'clock', All: Live },
+  { path: 'live', name: 'Live events', icon: 'clock', All: Live },
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
-  { path: 'storage', name: 'Storage', icon: 'store', All: Storage, under: 'Machine' },
+  { path: 'storage', name: 'Storage', icon: 'store', All: Storage, under: 'System' },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
-  { path: 'log', name: 'Log', icon: 'file', All: Log },
-  { path: 'inspections', name: 'Inspections', icon: 'eye', All: Inspections },
+  { path: 'log', name: 'Logs', icon: 'file', All: Log },
+  { path: 'inspections', name: 'Audit log', icon: 'eye', All: Inspections },
   { path: 'configuration', name: 'Configuration', icon: 'settings', All: Configuration },
 ];
 
@@ -53,7 +53,7 @@ function Console() {
   if (asked.answer) report.value = asked.answer;
   if (!report.value) return asked.failed ? <SignIn why={asked.failed} /> : null;
   const { tenants } = report.value.server;
-  tenant.value = location.search.slice(1) || tenants[0]!; // The server refuses one that it does not have.
+  tenant.value = location.search.slice(1) || tenants[0]!; // The server rejects unknown tenants.
   const [, path, id] = address.value.split('/');
   const place = places.find((p) => p.path === path) ?? places[0]!;
   return (
@@ -123,7 +123,7 @@ function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
           <br />
           <span class="faint">
             {silent
-              ? 'does not answer'
+              ? 'not responding'
               : `${server.version}, up ${formatDuration(Date.parse(now) - Date.parse(server.started))}`}
           </span>
         </span>
@@ -140,7 +140,7 @@ const SignIn = ({ why }: { why: string }) => (
     <Logo />
     <h1>Kith console</h1>
     <p role="alert">{why}</p>
-    <p class="soft">To sign in, run this on the server’s machine, and open the link that it prints.</p>
+    <p class="soft">To sign in, run this command on the server and open the link it prints.</p>
     <code>kith console</code>
   </main>
 );

@@ -1,4 +1,4 @@
-// The figures of a server, and how they are written. What is not known is a dash, never 0.
+// Metric types and formatters. An unknown value is shown as a dash, never as 0.
 
 import { signal } from '@preact/signals';
 
@@ -37,7 +37,7 @@ export interface Report {
   chart: MetricHistory;
 }
 
-/** report is the latest one. No page is drawn before the first. */
+/** The latest overview report. Pages render only after it has loaded. */
 export const report = signal<Report>(undefined!);
 
 export const formatNumber = (n?: number) =>
@@ -80,10 +80,13 @@ export const formatTimestamp = written({
 });
 export const formatTime = written({ timeStyle: 'short' });
 export const formatDate = written({ day: 'numeric', month: 'short' });
-/** formatDay is for times that the server has rounded to its day. */
+/** formatDay formats a time that the server has rounded to a UTC day. */
 export const formatDay = written({ dateStyle: 'medium', timeZone: 'UTC' });
 
-/** lineSegments are the values of a figure, in pieces: a line ends where the server did not run, or did not know. */
+/**
+ * lineSegments splits a metric's history into continuous segments, breaking at restarts and missing
+ * values.
+ */
 export function lineSegments({ points, marks }: MetricHistory, figure: Metric): [at: number, value: number][][] {
   const starts = marks.filter((m) => m.what === 'start').map((m) => Date.parse(m.at));
   const all: [number, number][][] = [];
@@ -99,7 +102,7 @@ export function lineSegments({ points, marks }: MetricHistory, figure: Metric): 
   return all;
 }
 
-/** roundStep is the smallest round number that is at least n. */
+/** roundStep rounds n up to 1, 2, 3 or 5 times a power of ten. */
 export function roundStep(n: number) {
   const power = 10 ** Math.floor(Math.log10(n || 1));
   return [1, 2, 3, 5, 10].find((m) => m * power >= n)! * power;

@@ -1,4 +1,4 @@
-// What needs the operator comes first, then the figures.
+// The overview page: alerts, followed by metrics.
 
 import { signal, useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
@@ -10,7 +10,7 @@ import type { Tables } from './storage.tsx';
 
 export const span = signal('hour');
 
-/** few is how many tables and methods are shown at first. */
+/** The number of tables and methods shown by default. */
 const few = 5;
 
 export function Overview({ asked }: { asked: Query<Report> }) {
@@ -20,7 +20,7 @@ export function Overview({ asked }: { asked: Query<Report> }) {
       asked={{ ...asked, answer: report.value }}
       tools={
         <Tabs
-          all={{ hour: '1 hour', day: 'Day', month: 'Month' }}
+          all={{ hour: 'Hour', day: 'Day', month: 'Month' }}
           now={span.value}
           choose={(s) => {
             span.value = s;
@@ -31,7 +31,7 @@ export function Overview({ asked }: { asked: Query<Report> }) {
       {({ notices, now, chart, at, budget_ms }) => (
         <>
           {notices.length > 0 && (
-            <section class="todo" aria-label="Needs you">
+            <section class="todo" aria-label="Alerts">
               {notices.map((n) => (
                 <a href={n.page && `${n.tenant && n.tenant !== tenant.value ? `?${n.tenant}` : ''}#/${n.page}`}>
                   <Icon name="warn" />
@@ -42,22 +42,22 @@ export function Overview({ asked }: { asked: Query<Report> }) {
             </section>
           )}
           <div class="figs">
-            <MetricTile name="Connected" figure="connected" unit="" hint="sockets; HTTP is not counted" />
-            <MetricTile name="Messages" figure="messages_per_second" unit="a second" hint="in the last half minute" />
-            <MetricTile name="Send to durable" figure="send_ms" unit="ms, p99" hint={`budget ${budget_ms} ms`} />
-            <MetricTile name="Free disk" figure="free_bytes" hint={`the store has ${formatBytes(now.store_bytes)}`} />
+            <MetricTile name="Connections" figure="connected" unit="" hint="open sockets, excluding HTTP" />
+            <MetricTile name="Messages" figure="messages_per_second" unit="per second" hint="last 30 seconds" />
+            <MetricTile name="Send latency" figure="send_ms" unit="ms, p99" hint={`target ${budget_ms} ms`} />
+            <MetricTile name="Free disk" figure="free_bytes" hint={`database size ${formatBytes(now.store_bytes)}`} />
           </div>
           <Chart past={chart} until={at} />
           <div class="figs">
-            <MetricTile name="Write to disk" figure="disk_ms" unit="ms, p99" hint="each message waits for one" />
-            <MetricTile name="Calls waiting" figure="calls_waiting" unit="" hint="accepted, not yet answered" />
+            <MetricTile name="Disk latency" figure="disk_ms" unit="ms, p99" hint="per durable write" />
+            <MetricTile name="Pending requests" figure="calls_waiting" unit="" hint="queued or running" />
             <MetricTile
-              name="Processor"
+              name="CPU"
               figure="cores_used"
               unit={`of ${formatNumber(now.cores)} cores`}
               hint="used by this server"
             />
-            <MetricTile name="Memory" figure="memory_bytes" hint="with the store’s cache" />
+            <MetricTile name="Memory" figure="memory_bytes" hint="including database cache" />
           </div>
           <div class="pair">
             <LargestTables />
@@ -69,7 +69,7 @@ export function Overview({ asked }: { asked: Query<Report> }) {
   );
 }
 
-/** Without a unit a figure is in bytes. */
+/** MetricTile shows a metric and its sparkline. If `unit` is omitted, the value is formatted as bytes. */
 function MetricTile({ name, figure, unit, hint }: { name: string; figure: Metric; unit?: string; hint: string }) {
   const { now, chart } = report.value;
   const [value, of] = unit === undefined ? size(now[figure]) : [formatNumber(now[figure]), unit];
@@ -89,7 +89,7 @@ function LargestTables() {
   const { tables = [], counted = 1 } = useQuery<Tables>('storage', { tenant: tenant.value }, noPolling).answer ?? {};
   return (
     <Card
-      title={counted < 1 ? 'Storage by table, partly counted' : 'Storage by table'}
+      title={counted < 1 ? 'Storage by table (estimated)' : 'Storage by table'}
       beside={
         <a class="small" href="#/storage">
           All tables
@@ -115,7 +115,7 @@ function SlowestMethods() {
   const [{ methods, budget_ms, at, server }, all] = [report.value, useSignal(false)];
   return (
     <Card
-      title={`Slowest methods ${Date.parse(at) - Date.parse(server.started) < 3_600_000 ? 'since the start' : 'this hour'}`}
+      title={`Slowest methods ${Date.parse(at) - Date.parse(server.started) < 3_600_000 ? 'since startup' : 'this hour'}`}
       beside={
         methods.length > few && (
           <button
@@ -124,7 +124,7 @@ function SlowestMethods() {
               all.value = !all.value;
             }}
           >
-            {all.value ? 'Fewer' : 'All methods'}
+            {all.value ? 'Show less' : 'All methods'}
           </button>
         )
       }
@@ -132,13 +132,13 @@ function SlowestMethods() {
       <Table
         of="Methods"
         rows={all.value ? methods : methods.slice(0, few)}
-        none={['activity', 'Nobody has called a method yet.']}
+        none={['activity', 'No requests yet.']}
         columns={[
           ['Method', (m) => m.name],
-          ['Calls', (m) => formatNumber(m.calls), 'num'],
+          ['Requests', (m) => formatNumber(m.calls), 'num'],
           ['p50', (m) => formatNumber(m.p50_ms), 'num'],
           ['p99, ms', (m) => <span class={m.p99_ms > budget_ms ? 'hot' : ''}>{formatNumber(m.p99_ms)}</span>, 'num'],
-          ['Refused', (m) => formatNumber(m.refused), 'num'],
+          ['Errors', (m) => formatNumber(m.refused), 'num'],
         ]}
       />
     </Card>

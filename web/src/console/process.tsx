@@ -1,4 +1,4 @@
-// The running process: what it has logged, and how it is configured.
+// The log and configuration pages.
 
 import { useSignal } from '@preact/signals';
 import { useQuery } from './api.ts';
@@ -24,8 +24,8 @@ export function Log() {
   const only = which.value;
   return (
     <Page
-      title="Log"
-      says="The latest 1,000 lines since the server started, the last one first."
+      title="Logs"
+      says="The last 1,000 log lines since startup, newest first."
       asked={useQuery<{ lines: Line[] }>('log', {}, () => 2000)}
     >
       {({ lines }) => (
@@ -42,11 +42,11 @@ export function Log() {
           </div>
           <Card>
             <Table
-              of="Log"
+              of="Logs"
               rows={lines.filter((l) => has(l) && (only === 'all' || trouble[l.level])).reverse()}
-              none={['file', lines.length ? 'No line matches.' : 'Nothing was logged.']}
+              none={['file', lines.length ? 'No matching lines.' : 'No logs yet.']}
               columns={[
-                ['When', (l) => formatTimestamp(l.time)],
+                ['Time', (l) => formatTimestamp(l.time)],
                 ['Level', (l) => <span class={`chip ${trouble[l.level] ?? ''}`}>{l.level.toLowerCase()}</span>],
                 [
                   'Message',
@@ -83,7 +83,7 @@ export function Configuration() {
   return (
     <Page
       title="Configuration"
-      says="What is in effect, without secrets. To change it, edit the file and send the server SIGHUP; what needs a restart is marked here."
+      says="Current settings, with secrets hidden. To change one, edit the configuration file and send SIGHUP to the server. Changes that require a restart are marked."
       asked={useQuery<{ settings: Setting[] }>('configuration', {})}
     >
       {({ settings }) => (
@@ -102,7 +102,7 @@ export function Configuration() {
             <Table
               of="Settings"
               rows={settings.filter((s) => has(s) && (only === 'all' || s.default || s.next))}
-              none={['search', 'No setting matches.']}
+              none={['search', 'No matching settings.']}
               columns={[
                 [
                   'Setting',
@@ -120,7 +120,7 @@ export function Configuration() {
                     <>
                       <code>{s.value}</code>
                       {s.default && <p class="small faint">default: {s.default}</p>}
-                      {s.next && <p class="small hot">after a restart: {s.next}</p>}
+                      {s.next && <p class="small hot">after restart: {s.next}</p>}
                     </>
                   ),
                   'long',

@@ -1,4 +1,4 @@
-// Reports that no moderator can decide alone, and what the operator does about them.
+// The review queue for reports that require the operator's decision.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -9,7 +9,7 @@ import { formatDateTime } from './metrics.ts';
 import { Card, confirmation, PropertyList, Page, Table, showToast, usePages, UserLink } from './components.tsx';
 import { AuditNotice } from './users.tsx';
 
-const viewOnceNote = 'A picture that opens once. There is no copy of it.';
+const viewOnceNote = 'View-once photo. No copy was saved.';
 
 interface ConversationInfo {
   id: number;
@@ -32,31 +32,31 @@ interface CaseRef {
 }
 
 const kinds: Record<string, string> = {
-  post: 'A post',
-  comment: 'A comment',
-  message: 'A message in a group',
-  person: 'A member',
-  album_item: 'An item of an album',
-  tribe: 'A whole tribe',
-  page: 'A whole page',
+  post: 'Post',
+  comment: 'Comment',
+  message: 'Group message',
+  person: 'Member',
+  album_item: 'Album item',
+  tribe: 'Tribe',
+  page: 'Page',
 };
 const reasons: Record<string, string> = {
-  RULES: 'Against the rules of the tribe',
+  RULES: 'Breaks tribe rules',
   SPAM: 'Spam',
   HARASSMENT: 'Harassment',
-  HATE: 'Hate',
+  HATE: 'Hate speech',
   VIOLENCE: 'Violence',
   SEXUAL: 'Sexual content',
-  CHILD_SAFETY: 'Danger to a child',
-  ILLEGAL: 'Illegal',
+  CHILD_SAFETY: 'Child safety',
+  ILLEGAL: 'Illegal content',
   PRIVACY: 'Private information',
-  OTHER: 'Something else',
+  OTHER: 'Other',
 };
 
 const ConversationLabel = ({ place }: { place?: ConversationInfo }) =>
   place ? (
     <a href={`#/conversations/${place.id}`}>
-      <bdi>{place.name || `A ${place.type}`}</bdi>
+      <bdi>{place.name || `Unnamed ${place.type}`}</bdi>
     </a>
   ) : (
     <>–</>
@@ -64,7 +64,7 @@ const ConversationLabel = ({ place }: { place?: ConversationInfo }) =>
 
 export function Reports() {
   const [after, pages] = usePages<string>('');
-  const says = 'About tribes themselves, their owners and pages, and what is grave or was handed over by moderators.';
+  const says = 'Reports about tribes, tribe owners and pages, plus severe reports and reports escalated by moderators.';
   return (
     <Page
       title="Reports"
@@ -77,19 +77,19 @@ export function Reports() {
             <Table
               of="Reports"
               rows={page.items}
-              none={['flag', 'No report waits for you.']}
+              none={['flag', 'No open reports.']}
               columns={[
                 [
-                  'About',
+                  'Type',
                   (w) => (
                     <>
                       <a href={`#/reports/${w.conversation}-${w.case}`}>{kinds[w.kind]}</a>{' '}
-                      {w.severe && <span class="chip bad">Grave</span>}
+                      {w.severe && <span class="chip bad">Severe</span>}
                     </>
                   ),
                 ],
-                ['In', (w) => <ConversationLabel place={w.place} />, 'long'],
-                ['Since', (w) => formatDateTime(w.since), 'num'],
+                ['Location', (w) => <ConversationLabel place={w.place} />, 'long'],
+                ['Reported', (w) => formatDateTime(w.since), 'num'],
               ]}
             />
           </Card>
@@ -113,7 +113,7 @@ export function Report({ id }: { id: string }) {
       title="Report"
       says={
         <>
-          As it was when it was first reported. <AuditNotice />
+          Content is shown as it was when first reported. <AuditNotice />
         </>
       }
       asked={asked}
@@ -125,18 +125,18 @@ export function Report({ id }: { id: string }) {
           <>
             <PropertyList
               all={{
-                About: kinds[about.kind!.toLowerCase()],
-                In: <ConversationLabel place={place} />,
-                Accused: <UserLink id={about.accused} />,
+                Type: kinds[about.kind!.toLowerCase()],
+                Location: <ConversationLabel place={place} />,
+                'Reported user': <UserLink id={about.accused} />,
                 Reports: about.reporters,
-                Since: formatDateTime(new Date(about.at!).toISOString()),
-                ...(about.removed && { State: 'Removed by moderators' }),
+                Reported: formatDateTime(new Date(about.at!).toISOString()),
+                ...(about.removed && { Status: 'Removed by moderators' }),
               }}
             />
             {about.kind !== 'PERSON' && (
-              <Card title="What was reported">
+              <Card title="Reported content">
                 <div class="evidence">
-                  {!content && <p class="soft">It was forwarded, so there is no copy, and it has been deleted.</p>}
+                  {!content && <p class="soft">This forwarded message was deleted. No copy was saved.</p>}
                   {content?.image?.once && <p class="soft">{viewOnceNote}</p>}
                   {shared && (
                     <p class="soft">
@@ -152,21 +152,21 @@ export function Report({ id }: { id: string }) {
                       key={file}
                       which={which}
                       file={file}
-                      label={files.length > 1 ? `Open file ${i + 1}` : 'Open the file'}
+                      label={files.length > 1 ? `Open file ${i + 1}` : 'Open file'}
                       name={content?.file?.name}
                     />
                   ))}
                 </div>
               </Card>
             )}
-            <Card title="Why">
+            <Card title="Reasons">
               <Table
                 of="Reasons"
                 rows={reports}
-                none={['flag', 'Those who have reported it were erased.']}
+                none={['flag', 'The reporters’ accounts were deleted.']}
                 columns={[
                   ['Reason', (r) => reasons[r.reason!]],
-                  ['Text', (r) => <bdi>{r.text}</bdi>, 'long'],
+                  ['Details', (r) => <bdi>{r.text}</bdi>, 'long'],
                 ]}
               />
             </Card>
@@ -229,30 +229,30 @@ function CaseActions({
       {about.seq &&
         !about.removed &&
         action(
-          'Remove it',
-          'It is deleted for everybody, and the report is closed.',
+          'Remove content',
+          'This deletes the content for everyone and closes the report.',
           decide('remove'),
           back,
-          'The reason, which its author reads',
+          'Reason (shown to the author)',
         )}
       {about.accused &&
         action(
-          'Suspend the accused',
-          'Until you reinstate them, they can only get a copy of their data or delete the account.',
+          'Suspend user',
+          'Until reinstated, the user can only export their data or delete their account.',
           suspend,
           again,
-          'The reason, which they read',
+          'Reason (shown to the user)',
         )}
       {tribe &&
-        action('Hide the tribe', 'Only its members see it then. Its admins can show it again.', decide('hide'), again)}
+        action('Hide tribe', 'Only members will see the tribe. Its admins can undo this.', decide('hide'), again)}
       {tribe &&
         action(
-          'Dissolve the tribe',
-          'Its posts and comments are deleted at once, and its groups dissolved. Nobody can take that back.',
+          'Delete tribe',
+          'This immediately deletes the tribe’s posts, comments and groups. It can’t be undone.',
           decide('dissolve'),
           again,
         )}
-      {action('Close the report', 'The copy is deleted. Nothing else changes.', decide('dismiss'), back)}
+      {action('Close report', 'This deletes the saved copy and takes no further action.', decide('dismiss'), back)}
     </div>
   );
 }
@@ -264,7 +264,10 @@ interface FileChunk {
   more: boolean;
 }
 
-/** Attachment shows a file only when the operator asks for it: it may be hard to look at. A document is only saved. */
+/**
+ * Attachment loads a reported file only on request, because it may be disturbing. Documents are
+ * download-only.
+ */
 function Attachment({ which, file, label, name }: { which: CaseRef; file: string; label: string; name?: string }) {
   const got = useSignal<{ kind: string; url: string } | undefined>(undefined);
   const busy = useSignal(false);
@@ -308,7 +311,7 @@ function Attachment({ which, file, label, name }: { which: CaseRef; file: string
     <>
       {kind === 'image' ? (
         // biome-ignore lint/a11y/noRedundantAlt: the content of the image is unknown
-        <img src={url} alt="The reported picture" />
+        <img src={url} alt="Reported image" />
       ) : kind === 'video' ? (
         <video src={url} controls />
       ) : (

@@ -1,4 +1,4 @@
-// The store: what is in it and why, and its copies.
+// The storage and backup pages.
 
 import { noPolling, tenant, useQuery } from './api.ts';
 import { formatBytes, formatTimestamp, formatDuration, formatDateTime, formatNumber, report } from './metrics.ts';
@@ -18,7 +18,7 @@ export interface Tables {
   }[];
 }
 
-/** Each question counts a piece of the store. The pause leaves most of a core to messages. */
+/** Each request scans part of the store. Pausing between requests leaves CPU time for regular traffic. */
 const whileCounting = (answer?: Tables) => (answer && answer.counted < 1 ? 300 : 0);
 
 /** A tenant's use of one daily budget. Sizes are in bytes; a limit of 0 means none. */
@@ -30,12 +30,12 @@ interface Budget {
   top: { id?: string; bytes: number }[];
 }
 
-const budgetTitles = { writes: 'Largest writers today (UTC)', uploads: 'Largest uploaders today (UTC)' };
+const budgetTitles = { writes: 'Top writers today (UTC)', uploads: 'Top uploaders today (UTC)' };
 
 /** DailyBudgets lists the accounts that have stored the most today. It does not poll, because each request is audited. */
 function DailyBudgets() {
   const { answer, failed } = useQuery<{ budgets: Budget[] }>('storage/budgets', { tenant: tenant.value }, noPolling);
-  if (failed) return <p role="alert">The daily budgets cannot be shown: {failed}</p>;
+  if (failed) return <p role="alert">Couldn’t load daily budgets: {failed}</p>;
   return (
     <>
       {answer?.budgets.map((b) => (
@@ -66,7 +66,7 @@ function BudgetCard({ resource, bytes, tenant_limit, account_limit, top }: Budge
         rows={top}
         none={['box', `No ${resource} today.`]}
         columns={[
-          ['User', (w) => (w.id ? <UserLink id={w.id} /> : 'An erased user, or server keys')],
+          ['User', (w) => (w.id ? <UserLink id={w.id} /> : 'Deleted user or server keys')],
           ['Daily budget', (w) => (w.id ? share(w.bytes) : '–'), 'num'],
           ['Size', (w) => formatBytes(w.bytes), 'num'],
         ]}
@@ -80,7 +80,7 @@ export function Storage() {
   return (
     <Page
       title="Storage"
-      says={`Each table declares why it exists and how long it keeps a row. Sizes are of all tenants, before compression; times are those of ${tenant.value}.`}
+      says={`Purpose, retention and size of each table. Sizes are uncompressed and cover all tenants. Retention is shown for tenant ${tenant.value}.`}
       asked={useQuery('storage', { tenant: tenant.value }, whileCounting)}
     >
       {({ counted, at, tables }) => (
@@ -89,12 +89,12 @@ export function Storage() {
             all={{
               'On disk': formatBytes(now.store_bytes),
               Free: formatBytes(now.free_bytes),
-              'Write to disk': `${formatNumber(now.disk_ms)} ms, p99`,
-              Files: `${formatNumber(tables.find((t) => t.name === 'OwnFile')?.rows)}, with ${formatBytes(now.file_bytes)}`,
-              Counted:
+              'Disk latency': `${formatNumber(now.disk_ms)} ms, p99`,
+              Files: `${formatNumber(tables.find((t) => t.name === 'OwnFile')?.rows)} (${formatBytes(now.file_bytes)})`,
+              Scanned:
                 counted < 1 ? (
                   <span class="chip warn">
-                    {Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'there is much more'}
+                    {Math.floor(100 * counted)} %, {counted ? 'the rest is estimated' : 'totals are incomplete'}
                   </span>
                 ) : (
                   formatTimestamp(at)
@@ -107,7 +107,7 @@ export function Storage() {
             <Table
               of="Tables"
               rows={tables.filter(has)}
-              none={['search', 'No table matches.']}
+              none={['search', 'No matching tables.']}
               columns={[
                 [
                   'Table and purpose',
@@ -119,9 +119,9 @@ export function Storage() {
                   ),
                   'long',
                 ],
-                ['Kept at most', (t) => t.kept],
-                ['In an export', (t) => (t.exported ? 'yes' : 'no')],
-                ['After an erasure', (t) => (t.erased ? 'deleted' : 'stays, without the name')],
+                ['Retention', (t) => t.kept],
+                ['Exported', (t) => (t.exported ? 'yes' : 'no')],
+                ['On account deletion', (t) => (t.erased ? 'deleted' : 'anonymized')],
                 ['Rows', (t) => formatNumber(t.rows), 'num'],
                 ['Size', (t) => formatBytes(t.bytes), 'num'],
               ]}
@@ -154,7 +154,7 @@ export function Backups() {
   return (
     <Page
       title="Backups"
-      says="Backups contain no keys and no configuration, so save those separately. A backup that you name never expires."
+      says="Backups don’t include keys or configuration, so save those separately. Named backups never expire."
       asked={asked}
     >
       {({ destination, schedule, last, next, error, total, backups }) => (
@@ -172,16 +172,16 @@ export function Backups() {
             field="Name (optional)"
             optional
             button="Back up now"
-            does={(to) => runAction('backup', { dir: to }, 'The backup is complete.').then(asked.again)}
+            does={(to) => runAction('backup', { dir: to }, 'Backup complete.').then(asked.again)}
           />
           <Card
-            title={total > backups.length ? `The latest ${backups.length} of ${formatNumber(total)}` : 'Destination'}
+            title={total > backups.length ? `Latest ${backups.length} of ${formatNumber(total)}` : 'Destination'}
             beside={<code class="soft">{destination}</code>}
           >
             <Table
               of="Backups"
               rows={backups}
-              none={['box', 'There is no backup yet.']}
+              none={['box', 'No backups yet.']}
               columns={[
                 ['Name', (b) => b.name],
                 [
@@ -195,7 +195,7 @@ export function Backups() {
                 ],
                 ['Expires', (b) => (b.named ? 'Never' : 'Automatically')],
                 ['Created', (b) => formatDateTime(b.at), 'num'],
-                ['Took', (b) => formatDuration(b.took_ms), 'num'],
+                ['Duration', (b) => formatDuration(b.took_ms), 'num'],
                 ['Size', (b) => formatBytes(b.bytes), 'num'],
               ]}
             />

@@ -1,4 +1,4 @@
-// People and their devices, and who has looked at them.
+// The user pages and the audit log.
 
 import { ageOf, AgeReports, type Age } from './ages.tsx';
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
@@ -40,7 +40,7 @@ interface Person {
 
 export const AuditNotice = () => (
   <>
-    Each look is <a href="#/inspections">recorded</a>.
+    Access is <a href="#/inspections">audited</a>.
   </>
 );
 
@@ -73,14 +73,14 @@ export function Users() {
       title="Users"
       says={
         <>
-          In the order of the store. <AuditNotice />
+          Users are listed in no particular order. <AuditNotice />
         </>
       }
       asked={useQuery<ResultPage<Person>>('users', { tenant: tenant.value, after }, noPolling)}
     >
       {(page) => (
         <>
-          <InputForm field="Whole user id or @username" button="Find" does={find} />
+          <InputForm field="Exact user ID or @username" button="Find" does={find} />
           <Card>
             <Table
               of="Users"
@@ -88,8 +88,8 @@ export function Users() {
               none={[
                 'people',
                 after || page.next
-                  ? 'Nobody is on this page.'
-                  : 'Nobody has signed in yet. “kith token ann --link” lets somebody in.',
+                  ? 'No users on this page.'
+                  : 'No users yet. Run “kith token ann --link” to create a sign-in link.',
               ]}
               columns={[
                 ['User', (p) => <UserLink id={p.id} />],
@@ -102,9 +102,9 @@ export function Users() {
                   ),
                   'long',
                 ],
-                ['State', (p) => <State of={p} />],
+                ['Status', (p) => <State of={p} />],
                 ['Created', (p) => formatDateTime(p.created), 'num'],
-                ['Last used', (p) => formatDay(p.used), 'num'],
+                ['Last active', (p) => formatDay(p.used), 'num'],
               ]}
             />
           </Card>
@@ -121,8 +121,8 @@ export function User({ id }: { id: string }) {
     void runAction(`user/${path}`, { tenant: tenant.value, user: id, ...more }, done).then(asked.again);
   const signOut = (d?: Device) => {
     confirmation.value = {
-      title: d ? `Sign ${id} out on “${d.name ?? d.id}”?` : `Sign out all devices of ${id}?`,
-      says: 'Connections and tokens end at once. The person can sign in again, and reads in their security log that the operator did this.',
+      title: d ? `Sign ${id} out on “${d.name ?? d.id}”?` : `Sign ${id} out on all devices?`,
+      says: 'This immediately closes connections and revokes tokens. The user can sign in again and will see this action in their security log.',
       button: 'Sign out',
       does: () => does('sign-out', d ? { device: d.id } : { all: true }, 'Signed out.'),
     };
@@ -130,8 +130,8 @@ export function User({ id }: { id: string }) {
   const suspend = () => {
     confirmation.value = {
       title: `Suspend ${id}?`,
-      says: 'Until you reinstate them, they can only get a copy of their data or delete the account.',
-      field: 'The reason, which they read',
+      says: 'Until reinstated, the user can only export their data or delete their account.',
+      field: 'Reason (shown to the user)',
       button: 'Suspend',
       does: (reason) => does('suspend', { reason }, 'Suspended.'),
     };
@@ -153,11 +153,11 @@ export function User({ id }: { id: string }) {
         <>
           <PropertyList
             all={{
-              'User id': p.id,
+              'User ID': p.id,
               Username: p.username ? `@${p.username}` : '–',
               Created: formatDateTime(p.created),
-              'Last used': formatDay(p.used),
-              State: (
+              'Last active': formatDay(p.used),
+              Status: (
                 <>
                   <State of={p} /> {p.suspended_for}
                 </>
@@ -179,7 +179,7 @@ export function User({ id }: { id: string }) {
             <Table
               of="Devices"
               rows={p.devices}
-              none={['laptop', 'No device is signed in.']}
+              none={['laptop', 'No signed-in devices.']}
               columns={[
                 [
                   'Device',
@@ -192,7 +192,7 @@ export function User({ id }: { id: string }) {
                 ],
                 ['App', (d) => d.app ?? '–'],
                 ['Added', (d) => formatDateTime(d.added), 'num'],
-                ['Last connected, to the hour', (d) => formatDateTime(d.connected), 'num'],
+                ['Last connected (approx.)', (d) => formatDateTime(d.connected), 'num'],
                 [
                   '',
                   (d) => (
@@ -223,8 +223,8 @@ export function Inspections() {
   const [filter, has] = useFilter();
   return (
     <Page
-      title="Inspections"
-      says="Which operator has looked at people, or done something to them: the latest 1,000. Nothing deletes these records."
+      title="Audit log"
+      says="The last 1,000 times an operator viewed or changed user data. Audit records are never deleted."
       asked={useQuery<{ inspections: Inspection[] }>('inspections', undefined, noPolling)}
     >
       {({ inspections }) => (
@@ -232,15 +232,15 @@ export function Inspections() {
           <div class="asks">{filter}</div>
           <Card>
             <Table
-              of="Inspections"
+              of="Audit log"
               rows={inspections.filter(has)}
-              none={['eye', 'There are none.']}
+              none={['eye', 'No audit records.']}
               columns={[
-                ['When', (i) => formatTimestamp(i.at)],
+                ['Time', (i) => formatTimestamp(i.at)],
                 ['Operator', (i) => i.operator],
                 ['Tenant', (i) => i.tenant ?? 'all'],
-                ['What or why', (i) => i.reason, 'long'],
-                ['About', (i) => i.about ?? '–'],
+                ['Action or reason', (i) => i.reason, 'long'],
+                ['Target', (i) => i.about ?? '–'],
               ]}
             />
           </Card>

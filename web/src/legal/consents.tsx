@@ -1,4 +1,4 @@
-// For what the person lets the server use data that it does not need for messages.
+// The user's consents to optional data processing.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -13,7 +13,7 @@ import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { formatDateTime } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
-/** applyAction is what is agreed when the person has changed their mind. */
+/** applyAction optimistically applies a pending action to the consents. */
 function applyAction(there: readonly ConsentItem[], { method, request }: Action): readonly ConsentItem[] {
   if (method !== 'Consents.Give' && method !== 'Consents.Withdraw') return there;
   return there.map((c) => (c.purpose === request.purpose ? { ...c, given: method === 'Consents.Give' } : c));
@@ -27,7 +27,10 @@ export const consents = userResource<readonly ConsentItem[]>({
   ask: async (call) => (await call('Consents.List', {})).consents ?? [],
 });
 
-/** The words for a purpose; a server with features of its own may have others, in English. */
+/**
+ * wordsOf returns a purpose's localized name and description. Custom purposes fall back to the server's
+ * English text.
+ */
 function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { name: string; says: string }>) {
   const known = words[purpose];
   return { name: known?.name ?? purpose, hint: known?.says ?? about };
@@ -38,7 +41,7 @@ const ofNearby = ({ purpose }: ConsentItem) =>
 const forAdults = (c: ConsentItem) =>
   ofNearby(c) || ['listed_page', 'recommendations', 'improve_assistants'].includes(c.purpose ?? '');
 
-/** WardPurposes are for what the data of a child may be used, one row for each purpose. */
+/** WardPurposes renders a switch for each purpose that a guardian can allow for a child. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (
   <>
     {consents.value
@@ -60,12 +63,12 @@ export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: 
 export function Consents() {
   const asked = consents.value.filter(
     (c) => !forAdults(c) || (ofNearby(c) ? nearbyEnabled.value : !isMinor()) || c.given,
-  ); // What is given can always be withdrawn.
+  ); // Always list active consents, so that they can be withdrawn.
   if (!asked.length) return null;
   const set = ({ purpose = '', version }: ConsentItem, on: boolean) =>
     void (
       on ? consents.does('Consents.Give', { purpose, version }) : consents.does('Consents.Withdraw', { purpose })
-    ).catch(() => {}); // The page shows the server's sentence.
+    ).catch(() => {}); // The outbox reports the error.
   return (
     <>
       <h2>{strings.yourConsent}</h2>
@@ -88,7 +91,7 @@ export function Consents() {
 
 type Entry = ConsentEntry & { name: string };
 
-/** ledger returns everything that the person has ever agreed to or withdrawn, latest first. */
+/** ledger returns the user's full consent history, newest first. */
 async function ledger(): Promise<Entry[]> {
   const all = [
     { purpose: 'terms', name: strings.terms },

@@ -1,11 +1,10 @@
-// The copy of everything that the server has about the person: they ask for it, wait, and download
-// it. On their other devices they can stop it.
+// Requests and downloads the user's data export. Any of the user's devices can cancel a pending export.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
 import { httpCall } from '../api/http.ts';
-import { connected } from '../api/socket.ts';
+import { connected, toApiError } from '../api/socket.ts';
 import { randomId, session } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -22,7 +21,7 @@ const settle = () => {
   closeSheet();
 };
 
-/** warnOfExport warns of a copy that another device has asked for. */
+/** warnOfExport warns that another device has requested an export. */
 export const warnOfExport = ({ from }: ExportTimes) =>
   openSheet(() => (
     <Sheet title={strings.copyAsked}>
@@ -58,12 +57,12 @@ export const warnOfOperatorExport = (at: number) =>
     </Sheet>
   ));
 
-/** download brings the copy into a file. It says how much has arrived. */
+/** download saves the export as a ZIP file, and calls `arrived` with the number of bytes received so far. */
 async function download(arrived: (size: number) => void) {
   const answer = await fetch('/v1/export', {
     headers: { Authorization: `Bearer ${session()?.token}`, 'Accept-Language': language.value },
   });
-  if (!answer.ok) throw new Error(((await answer.json()) as { detail?: string }).detail);
+  if (!answer.ok) throw await toApiError(await answer.json());
   let size = 0;
   const counted = answer.body!.pipeThrough(
     new TransformStream<Uint8Array, Uint8Array>({
@@ -78,13 +77,13 @@ async function download(arrived: (size: number) => void) {
     href: url,
     download: `kith-${new Date().toISOString().slice(0, 10)}.zip`,
   }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 60_000); // By then the browser has it.
+  setTimeout(() => URL.revokeObjectURL(url), 60_000); // Give the browser time to save the file.
 }
 
-/** No timer of a browser takes longer. */
+/** The maximum delay that setTimeout supports, in milliseconds. */
 const longest = 2 ** 31 - 1;
 
-/** DataExport is a card with what can be done next. */
+/** DataExport shows the export's status and the available actions. */
 export const DataExport = () => (
   <Card
     now={exportState.value}
@@ -97,7 +96,7 @@ export const DataExport = () => (
   />
 );
 
-/** DataExportOverHttp is the same for people who may not open a socket. Their rights do not depend on that. */
+/** DataExportOverHttp is DataExport for users who cannot open a socket, such as suspended users. */
 export function DataExportOverHttp({ fails }: Pick<Props, 'fails'>) {
   const now = useSignal<GetExportResponse | undefined>(undefined);
   const failed = (no: Error) => fails(no.message || t.notLoadedWhy);

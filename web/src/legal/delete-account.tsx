@@ -1,4 +1,4 @@
-// Deleting one's account. The person reads what goes and what stays, and types their user id.
+// The account deletion sheet. It lists what is deleted and kept, and requires the user ID as confirmation.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -15,7 +15,7 @@ import { me } from '../store/state.ts';
 import { formatDuration, t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
-/** leave removes the person from this device, too. The quiet page that follows has nothing of them. */
+/** leave erases the user's local data and reloads to show the deletion confirmation. */
 async function leave() {
   disconnect();
   await stopPush();
@@ -26,7 +26,10 @@ async function leave() {
   location.reload();
 }
 
-/** A suspended person has no socket. Others use it, so that the reply comes before the server closes it. */
+/**
+ * Prefer the socket, so that the response arrives before the server disconnects. Suspended users can only
+ * use HTTP.
+ */
 const ask = () => (connected.value ? call : httpCall);
 
 export function DeleteAccount() {
@@ -49,7 +52,7 @@ export function DeleteAccount() {
     e.preventDefault();
     busy.value = true;
     ask()('Accounts.Delete', { request_id: `delete ${Date.now()}`, user_id: typed.value.trim() })
-      .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a delay, the server says next what the person can do.
+      .then(({ erased_at }) => (erased_at ? closeSheet() : leave())) // With a grace period, RequiredSteps takes over.
       .catch((no: ApiError) => {
         refused.value = no.message || t.notLoadedWhy;
         busy.value = false;

@@ -1,5 +1,5 @@
-// Adults allow children to use the server, by the code that a child sees. They never see what
-// the child writes.
+// Parental consent. An adult approves a child's account by entering the child's code. Guardians cannot
+// read the child's messages.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -15,10 +15,13 @@ import { age } from '../people/report-age.tsx';
 import { WardPurposes } from './consents.tsx';
 import { strings } from './strings.ts';
 
-/** wards are the children whom the person allows it; undefined: this server needs no guardians, or the person is no adult. */
+/**
+ * The children that the user has approved. Undefined if guardians are disabled or the user is not an
+ * adult.
+ */
 const wards = signal<readonly GuardianItem[] | undefined>(undefined);
 
-/** guardian is the adult who allows it to the person, if they need one. */
+/** The user ID of the current user's guardian, if any. */
 export const guardian = signal<string | undefined>(undefined);
 
 async function ask() {
@@ -28,7 +31,7 @@ async function ask() {
   guardian.value = both.guardian?.user_id;
 }
 
-/** useWards returns them, and asks for them when a page opens. */
+/** useWards returns the children that the user has approved, and refetches them on mount and reconnect. */
 export function useWards() {
   useEffect(() => {
     if (connected.value) void ask().catch(() => {});
@@ -36,7 +39,7 @@ export function useWards() {
   return wards.value;
 }
 
-/** Guardian shows a child who their guardian is, and gives them the code with which another adult takes that place. */
+/** Guardian shows a child's guardian, and creates a code with which another adult can take over. */
 export function Guardian() {
   const given = useSignal<InviteGuardianResponse | undefined>(undefined);
   const invite = () =>
@@ -110,12 +113,12 @@ export function Wards() {
       purposes.value = [];
     } catch (no) {
       refused.value = (no as ApiError).message;
-      lastError.value = ''; // It is said here.
+      lastError.value = ''; // The form shows the error instead.
     }
   };
   const allow = (user_id: string, purposes: string[]) => {
     wards.value = wards.value?.map((w) => (w.user_id === user_id ? { ...w, purposes } : w));
-    enqueue('Guardians.Allow', { user_id, purposes }).catch(ask); // The page shows the server's sentence.
+    enqueue('Guardians.Allow', { user_id, purposes }).catch(ask); // The outbox reports the error.
   };
   const end = (user_id: string) => void enqueue('Guardians.Withdraw', { user_id }).then(ask, () => {});
   return (

@@ -1,11 +1,11 @@
-// What becomes of the account if its owner no longer comes.
+// The setting that deletes the account after a period of inactivity.
 
 import { Select, Rows } from '../ui/rows.tsx';
 import { userResource } from '../store/resource.ts';
 import { formatDuration, formatMonths } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
-/** How many days the months that can be chosen have. */
+/** The selectable periods, as [days, months]. */
 const choices = [
   [30, 1],
   [91, 3],

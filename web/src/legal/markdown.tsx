@@ -1,8 +1,9 @@
-// Texts of the server with headings, lists, bold words and links, as text nodes.
-
 import type { ComponentChildren } from 'preact';
 
-/** Markdown is a text in the part of Markdown that terms are written in. */
+/**
+ * Markdown renders the subset used by the terms: headings, lists, bold text and links. It never interprets
+ * HTML.
+ */
 export const Markdown = ({ text }: { text: string }) => (
   <div class="marked" dir="auto">
     {text

@@ -1,4 +1,5 @@
-// What somebody has to do before they can use this server. Nothing of it needs a socket.
+// The steps that a user must complete before connecting, such as accepting the terms. All requests use
+// HTTP.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -12,7 +13,7 @@ import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';
 import { strings } from './strings.ts';
 
-/** Each step has what its page shows. */
+/** A required step, with the data for its screen. */
 type Step =
   | { is: 'BE_REINSTATED'; reason: string; runBy: string }
   | { is: 'DECLARE_AGE'; country: boolean }
@@ -21,7 +22,7 @@ type Step =
   | { is: 'HAVE_GUARDIAN'; code: string; until: number }
   | { is: 'KEEP_ACCOUNT'; until: number };
 
-/** next is what is to be done now; undefined: nothing is left. */
+/** next returns the next required step, or undefined if none remain. */
 async function next(): Promise<Step | undefined> {
   const {
     requirements: [is] = [],
@@ -169,7 +170,7 @@ export function RequiredSteps() {
   );
 }
 
-/** countries returns the codes and names of all that the browser knows. */
+/** countries returns [code, localized name] for every country that the browser knows, sorted by name. */
 function countries() {
   const names = new Intl.DisplayNames(language.value, { type: 'region', fallback: 'none' });
   const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
@@ -178,7 +179,7 @@ function countries() {
     .filter(
       (code) =>
         names.of(code) && new Intl.Locale(`und-${code}`).region === code && !/^(EU|EZ|UN|QO|X[AB]|ZZ)$/.test(code),
-    ) // Not former ones, and not groups.
+    ) // Exclude obsolete codes and groupings such as the EU.
     .map((code) => [code, names.of(code)!] as const)
     .sort((a, b) => a[1].localeCompare(b[1], language.value));
 }

@@ -1,5 +1,4 @@
-// What the server says about people's data: to be accepted before the first chat, where that is
-// required, and to be read at any time.
+// Shows the server's terms, both in settings and when the user must accept them.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -13,7 +12,7 @@ import { InactivitySetting } from './inactivity.tsx';
 import { Markdown } from './markdown.tsx';
 import { strings } from './strings.ts';
 
-/** Terms is a page of the settings. */
+/** Terms is the settings page for data export, account deletion, consents and the terms. */
 export function Terms() {
   const terms = useSignal<GetTermsResponse | undefined>(undefined);
   useEffect(() => {
@@ -44,7 +43,10 @@ export function Terms() {
   );
 }
 
-/** ProcessorsLink leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
+/**
+ * ProcessorsLink links to the list of data processors. It is rendered separately so that it also appears
+ * with custom terms.
+ */
 const ProcessorsLink = () => (
   <p class="marked below">
     <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
@@ -58,7 +60,10 @@ interface AcceptProps {
   accept: () => void;
 }
 
-/** AcceptTerms shows the text, or what has changed in it since the person accepted it. */
+/**
+ * AcceptTerms prompts the user to accept the terms. If they accepted an earlier version, it shows the
+ * changes first.
+ */
 export function AcceptTerms({ terms, accept }: AcceptProps) {
   const whole = useSignal(!terms.changes?.length);
   return (

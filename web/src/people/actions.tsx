@@ -1,4 +1,4 @@
-// What one can do with somebody, besides writing to them.
+// The actions on a user's profile: add friend, follow, add to contacts, report and block.
 
 import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -44,11 +44,14 @@ export function PersonActions({ id }: { id: string }) {
   );
 }
 
-/** confirmBlock blocks somebody, if the person is sure. */
+/**
+ * confirmBlock blocks a user after confirmation, and offers to leave the groups that they added the
+ * current user to.
+ */
 export function confirmBlock(id: string) {
   const groups = signal<readonly number[]>([]);
   const leaves = signal(false);
-  // Without a connection they can still block.
+  // Ignore failures so that blocking also works offline.
   call('Groups.AddedBy', { user_id: id }).then(
     ({ conversation_ids = [] }) => {
       groups.value = conversation_ids;
@@ -74,14 +77,14 @@ export function confirmBlock(id: string) {
     () => {
       turn(id, true);
       if (leaves.value)
-        for (const conversation_id of groups.value) void enqueue('Groups.Leave', { conversation_id }).catch(() => {}); // The page shows the server's sentence.
+        for (const conversation_id of groups.value) void enqueue('Groups.Leave', { conversation_id }).catch(() => {}); // The outbox reports the error.
     },
     <Leaving />,
   );
 }
 export const unblock = (id: string) => turn(id, false);
 
-/** confirmClear deletes what two people have written to each other, if the person is sure. */
+/** confirmClear deletes a direct chat's messages for both users after confirmation. */
 export const confirmClear = ({ conversation_id = 0, peer = '' }: Dialog) =>
   confirm(
     strings.clearAsk(nameOf(person(peer))),
@@ -95,7 +98,7 @@ function turn(user_id: string, blocked: boolean) {
   const direct = directWith(user_id);
   if (direct) updateDialog(direct.conversation_id!, (d) => ({ ...d, side: blocked ? 'CLOSED' : undefined }));
   enqueue(blocked ? 'Privacy.Block' : 'Privacy.Unblock', { user_id }).catch(() => {
-    // The page shows the server's sentence.
+    // The outbox reports the error.
     updatePeople([{ user_id, blocked: !blocked }]);
     scheduleSync();
   });

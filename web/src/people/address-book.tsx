@@ -1,5 +1,4 @@
-// Finds people by the phone numbers in an address book. What is sent is said before, and needs the
-// person's consent.
+// Imports an address book to find users by phone number. The upload requires the user's consent.
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -13,13 +12,13 @@ import { contacts } from './contacts.ts';
 import { bookOf, parseVCards, maxCards, cleanName, type Book, type Card } from './vcard.ts';
 import { strings } from './strings.ts';
 
-/** The server takes so many contacts at a time. */
+/** The server's limit on contacts per request. */
 const atOnce = 200;
 
-/** largest is the size of an address book with many images, in bytes. */
+/** The maximum file size in bytes. It is high because vCards can embed photos. */
 const largest = 100e6;
 
-/** Picker is what some phones have: their own list of contacts, of which the person chooses some. */
+/** The Contact Picker API, which some mobile browsers support. */
 interface Picker {
   select(of: readonly ['name', 'tel'], how: { multiple: true }): Promise<{ name?: string[]; tel?: string[] }[]>;
 }
@@ -123,7 +122,7 @@ export function AddressBook() {
   );
 }
 
-/** UploadPreview says what can be sent, and asks for what is missing. */
+/** UploadPreview shows how many numbers can be imported, and asks for a country code if needed. */
 function UploadPreview({ book, cut, prefix }: { book: Book; cut: boolean; prefix: { value: string } }) {
   return (
     <>
@@ -153,7 +152,7 @@ function UploadPreview({ book, cut, prefix }: { book: Book; cut: boolean; prefix
   );
 }
 
-/** Matches are those who are here. More may appear while one looks. */
+/** Matches lists the imported contacts that have an account, and updates as more are found. */
 function Matches() {
   const found = contacts.value.filter((c) => c.imported).map((c) => c.user_id!);
   const forget = () =>

@@ -1,4 +1,4 @@
-// Whom the person has blocked. The others are not told.
+// The list of blocked users. Users are not notified when they are blocked.
 
 import type { BlockedPerson } from '../api/types.gen.ts';
 import { peoplePickerSheet } from '../groups/people-picker.tsx';
@@ -12,7 +12,7 @@ import { formatShortTime } from '../i18n/all.ts';
 import { t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
-/** applyAction is who is blocked when the person has done something, the latest first. */
+/** applyAction optimistically applies a pending action to the block list, which is sorted newest first. */
 export function applyAction(blocked: readonly BlockedPerson[], { method, request }: Action): readonly BlockedPerson[] {
   if (method !== 'Privacy.Block' && method !== 'Privacy.Unblock') return blocked;
   const others = blocked.filter((b) => b.user_id !== request.user_id);
@@ -36,7 +36,7 @@ export const blocked = userResource<readonly BlockedPerson[]>({
 const block = (ids: readonly string[]) => {
   for (const user_id of ids) void blocked.does('Privacy.Block', { user_id }).catch(() => {});
 };
-const unblock = (user_id: string) => void blocked.does('Privacy.Unblock', { user_id }).catch(() => {}); // The page shows the server's sentence.
+const unblock = (user_id: string) => void blocked.does('Privacy.Unblock', { user_id }).catch(() => {}); // The outbox reports the error.
 
 export const BlockedUsers = () => (
   <Sheet title={strings.blocked}>

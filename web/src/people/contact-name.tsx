@@ -1,5 +1,3 @@
-// What the person calls somebody. Only they see it.
-
 import { useSignal } from '@preact/signals';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { ownName, person } from '../store/state.ts';
@@ -7,7 +5,10 @@ import { t } from '../i18n/all.ts';
 import { setContactName } from './contacts.ts';
 import { strings } from './strings.ts';
 
-/** contactNameSheet returns the sheet for somebody's name. */
+/**
+ * contactNameSheet returns the sheet for adding or renaming a contact. Only the current user sees the
+ * name.
+ */
 export const contactNameSheet = (id: string) => () => {
   const p = person(id);
   const now = p.contact_name ?? p;

@@ -1,4 +1,4 @@
-// Whether the person follows somebody, and so reads their page.
+// The follow and unfollow actions on a user's profile.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -77,7 +77,7 @@ export function FollowButton({ id }: { id: string }) {
         scheduleSync();
       },
       () => {},
-    ); // The page shows the server's sentence.
+    ); // The outbox reports the error.
   };
   return (
     <>

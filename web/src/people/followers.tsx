@@ -1,4 +1,4 @@
-// Who follows somebody, and whom they follow. On their own page, people decide who may.
+// Follower and following lists, and follow requests.
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -19,7 +19,7 @@ import { strings } from './strings.ts';
 
 type ListKind = 'Followers' | 'Followed';
 
-/** FollowCounts are the numbers on somebody's card, if the person may see them. They lead to the lists. */
+/** FollowCounts shows a user's follower and following counts, if visible, as buttons that open the lists. */
 export function FollowCounts({ person: { user_id, followers = 0, followed = 0 } }: { person: Person }) {
   if (!followers && !followed) return null;
   return (
@@ -57,7 +57,7 @@ const listing = (user_id: string, which: ListKind) => () => {
     removed.value = [...removed.value, id];
     enqueue('Pages.Remove', { user_id: id }).catch(() => {
       removed.value = removed.value.filter((r) => r !== id);
-    }); // The page shows the server's sentence.
+    }); // The outbox reports the error.
   };
   return (
     <Sheet
@@ -130,7 +130,7 @@ export const FollowRequests = () => (
   </Sheet>
 );
 
-/** FollowerSettings are the rows with which people decide who follows them. */
+/** FollowerSettings renders the rows that open the user's follow requests, followers and following list. */
 export function FollowerSettings() {
   const { followers = 0, followed = 0 } = person(me.value);
   const row = (name: string, n: number, what: () => preact.JSX.Element) => (
@@ -153,7 +153,7 @@ export function FollowerSettings() {
   );
 }
 
-/** OwnPage leads to the person's page, where they write for those who follow them. */
+/** OwnPage is the settings section for the user's own page and followers. */
 export const OwnPage = () => (
   <>
     <h2>{strings.yourPage}</h2>

@@ -1,4 +1,4 @@
-// Whom the person follows, and who wants to follow them.
+// Followed pages and incoming follow requests.
 
 import { call } from '../api/socket.ts';
 import type { PendingFollower } from '../api/types.gen.ts';
@@ -7,14 +7,14 @@ import type { Dialog } from '../store/dialog.ts';
 import { fetchAllPages, userResource } from '../store/resource.ts';
 import { dialogs } from '../store/state.ts';
 
-/** pageOf is somebody's page, if the person follows them. */
+/** pageOf returns a user's page, or undefined if the current user does not follow it. */
 export const pageOf = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.info?.page_of === user);
 
-/** openOwnPage leads to the person's own page, which may not be there yet. */
+/** openOwnPage opens the user's own page, creating it if needed. */
 export const openOwnPage = () => openSoon(call('Pages.Open', {}));
 
-/** followRequests are those who wait for the person's answer. */
+/** The follow requests awaiting the user's approval. */
 export const followRequests = userResource<readonly PendingFollower[]>({
   key: 'wanting to follow',
   first: [],

@@ -1,4 +1,4 @@
-// How others can become a friend of the person: at once, with their consent, or by answers.
+// The setting for how friend requests are accepted: automatically, by approval, or by answering questions.
 
 import { useSignal } from '@preact/signals';
 import type { FriendQuestion } from '../api/types.gen.ts';
@@ -8,7 +8,7 @@ import { t } from '../i18n/all.ts';
 import { friendPolicy, friendPolicyOf, friendPolicies, type FriendPolicy } from './friends.ts';
 import { strings } from './strings.ts';
 
-/** The server takes so many questions, and so much of each text. */
+/** The server's limits on the number of questions and on the length of each question or answer. */
 const most = 3;
 const longest = 100;
 
@@ -32,7 +32,7 @@ export function FriendPolicySheet() {
     const sent = asks
       ? written.map((q) => ({ question: q.question!.trim(), ...(answered && { answer: q.answer!.trim() }) }))
       : [];
-    friendPolicy.does('Friends.SetRules', { rule: chosen.value, questions: sent }).catch(() => {}); // The page shows the server's sentence.
+    friendPolicy.does('Friends.SetRules', { rule: chosen.value, questions: sent }).catch(() => {}); // The outbox reports the error.
   };
   return (
     <Sheet title={strings.befriend}>

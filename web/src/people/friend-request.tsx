@@ -1,5 +1,3 @@
-// Asks somebody to be a friend, the way they want to be asked.
-
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -12,10 +10,13 @@ import { friendPolicyOf } from './friends.ts';
 import { pendingFriends } from './pending-friends.ts';
 import { strings } from './strings.ts';
 
-/** longest is how much the server takes of each text. */
+/** The server's length limit for the introduction and for each answer. */
 const longest = 100;
 
-/** friendRequestSheet returns the sheet for it. */
+/**
+ * friendRequestSheet returns the form for sending a friend request. Its fields depend on the recipient's
+ * policy.
+ */
 export const friendRequestSheet = (id: string) => () => {
   const name = nameOf(person(id));
   const rules = useSignal<FriendRulesResponse | undefined>(undefined);
@@ -49,7 +50,7 @@ export const friendRequestSheet = (id: string) => () => {
       refused.value = strings.wrongAnswer;
     } catch (no) {
       refused.value = (no as ApiError).message;
-      lastError.value = ''; // It is said here.
+      lastError.value = ''; // The form shows the error instead.
     }
     busy.value = false;
   };

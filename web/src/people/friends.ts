@@ -1,4 +1,4 @@
-// The person's friends, and how others can become one.
+// The user's friends and friend request policy.
 
 import { computed } from '@preact/signals';
 import type { Friend, FriendRulesResponse, FriendRulesRule } from '../api/types.gen.ts';
@@ -6,7 +6,7 @@ import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { updatePeople, me } from '../store/state.ts';
 import { pendingFriends } from './pending-friends.ts';
 
-/** applyAction is who the friends are when the person has done something. */
+/** applyAction optimistically applies a pending action to the friend list. */
 function applyAction(there: readonly Friend[], { method, request }: Action): readonly Friend[] {
   if (method === 'Friends.Tag')
     return there.map((f) =>
@@ -33,11 +33,11 @@ export const allTags = computed(() =>
   [...new Set(friends.value.flatMap((f) => f.tags ?? []))].sort((a, b) => a.localeCompare(b)),
 );
 
-/** friendPolicies are how others can become a friend, from the widest to the narrowest. */
+/** The friend request policies, from least to most restrictive. */
 export const friendPolicies = ['AT_ONCE', 'CONFIRM', 'REVIEW', 'ANSWER', 'NEVER'] as const satisfies FriendRulesRule[];
 export type FriendPolicy = (typeof friendPolicies)[number];
 
-/** friendPolicy is the person's own; undefined: not known yet. */
+/** The current user's policy, or undefined while loading. */
 export const friendPolicy = userResource<FriendRulesResponse | undefined>({
   key: 'friend rules',
   first: undefined,
@@ -52,7 +52,7 @@ export const friendPolicy = userResource<FriendRulesResponse | undefined>({
 export const friendPolicyOf = ({ rule }: FriendRulesResponse): FriendPolicy =>
   rule && rule !== 'RULE_UNSPECIFIED' ? rule : 'CONFIRM';
 
-/** These show at once what they do. If the server refuses, the page shows its sentence. */
+/** accept accepts a friend request optimistically, and rolls back if the server rejects the call. */
 export function accept(user_id: string) {
   updatePeople([{ user_id, friend: true }]);
   pendingFriends.does('Friends.Accept', { user_id }).catch(() => updatePeople([{ user_id, friend: false }]));

@@ -1,4 +1,4 @@
-// What somebody is to the person: a friend, somebody who wants to be one, or neither.
+// The friendship status and actions on a user's profile.
 
 import { useState } from 'preact/hooks';
 import type { PendingFriend } from '../api/types.gen.ts';
@@ -50,7 +50,10 @@ const FriendshipStatus = ({ says, act, does }: { says: string; act: string; does
   </li>
 );
 
-/** IncomingRequest is a request with everything that came with it. If only a link has led there it asks again, because another site can lure one click. */
+/**
+ * IncomingRequest shows a friend request with its message and answers. If the page was opened directly
+ * from a link, accepting requires confirmation, to prevent clickjacking.
+ */
 function IncomingRequest({
   request: { user_id = '', text, answers = [] },
   name,

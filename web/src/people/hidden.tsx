@@ -1,4 +1,4 @@
-// The chats that are in no other list.
+// The list of hidden chats, which appear nowhere else.
 
 import { titleOf } from '../dialogs/list.tsx';
 import { ChatAvatar } from '../ui/avatar.tsx';

@@ -1,9 +1,9 @@
-// How old the person is. It has no words, so any screen can ask.
+// The user's age group. This module imports no strings, so any screen can use it cheaply.
 
 import type { GetAgeResponse } from '../api/types.gen.ts';
 import { userResource } from '../store/resource.ts';
 
-/** age is what the server knows of the person's own. */
+/** The current user's age group and the server's age requirements. */
 export const age = userResource<GetAgeResponse>({
   key: 'age',
   first: {},

@@ -1,16 +1,16 @@
-// Who wants to be a friend of the person, and whom they have asked.
+// Incoming and outgoing friend requests.
 
 import type { PendingFriend } from '../api/types.gen.ts';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 
-/** applyAction is who is still waiting when the person has done something. */
+/** applyAction optimistically applies a pending action to the friend requests. */
 export function applyAction(pending: readonly PendingFriend[], { method, request }: Action): readonly PendingFriend[] {
   switch (method) {
     case 'Friends.Accept':
     case 'Friends.Decline':
     case 'Friends.Withdraw':
       return pending.filter((p) => p.user_id !== request.user_id);
-    case 'Friends.SendRequest': // Whether answers are right, only the server knows.
+    case 'Friends.SendRequest': // Only the server can check answers, so requests with answers are not added.
       return request.answers?.length || pending.some((p) => p.user_id === request.user_id)
         ? pending
         : [...pending, { user_id: request.user_id, sent: true, at: Date.now(), text: request.text }];
@@ -31,5 +31,5 @@ export const pendingFriends = userResource<readonly PendingFriend[]>({
     }),
 });
 
-/** incomingFriendRequests are those who wait for the person's answer, the latest first. */
+/** incomingFriendRequests returns the requests awaiting the user's approval, newest first. */
 export const incomingFriendRequests = () => pendingFriends.value.filter((p) => !p.sent).sort((a, b) => b.at! - a.at!);

@@ -1,5 +1,4 @@
-// The people whom the person knows, and everything between the two: on the left who, on the right
-// the one who is chosen.
+// The People section: a list of friends, contacts and chat partners, and the selected user's profile.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -60,7 +59,7 @@ export function People() {
   );
 }
 
-/** find leads to somebody by their username. */
+/** find opens the user search, and navigates to the selected profile. */
 const find = () =>
   openSheet(
     peoplePickerSheet({
@@ -252,7 +251,7 @@ function PersonDetails({ id }: { id: string }) {
   const back = useRef<HTMLAnchorElement>(null);
   useEffect(() => {
     if (back.current!.checkVisibility()) back.current!.focus();
-  }, []); // On a phone the list is gone.
+  }, []); // On phones this view replaces the list, so move focus here.
   const direct = directWith(id);
   usePresence([id], direct?.conversation_id ?? commonGroups(id)[0]?.conversation_id);
   return (

@@ -1,4 +1,4 @@
-// What others learn about the person, and who reaches them: one row for each rule.
+// The privacy settings page, with one row per rule.
 
 import { assistants } from '../assistant/catalog.ts';
 import { session } from '../api/session.ts';
@@ -101,7 +101,7 @@ export function Privacy() {
   );
 }
 
-/** applies says whether this server has what a rule is about. */
+/** applies reports whether the feature that a rule controls is enabled on this server. */
 const applies = (act: RuleAction) =>
   act === 'SEE_LIVE'
     ? ownShares.value.max_seconds
@@ -140,7 +140,7 @@ interface LinkRowProps {
   open?: () => void;
 }
 
-/** LinkRow is a row that leads to more. Until the server has said how it is, it leads nowhere. */
+/** LinkRow is a settings row that opens a sheet. Omit `open` to disable it while the value is loading. */
 const LinkRow = ({ name, hint, value, open }: LinkRowProps) => (
   <li>
     <button class="wide" aria-haspopup="dialog" disabled={!open} onClick={open}>

@@ -1,4 +1,5 @@
-// How the person looks to others. The server says it by the same rules by which it shows them.
+// Previews the user's profile as others see it. The server applies the same privacy rules as for real
+// viewers.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -16,13 +17,13 @@ import { DataExport } from '../legal/data-export.tsx';
 import { rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
-/** Somebody looks: anybody of an audience, or a person. */
+/** The viewer to simulate: an audience or a specific user. */
 type Viewer = 'EVERYBODY' | 'FRIENDS' | { id: string };
 
-/** picked are the people whom the person has chosen during this visit. */
+/** The users selected as viewers since the page loaded. */
 const picked = signal<readonly string[]>([]);
 
-/** PreviewResult is a card as somebody gets it, and which rules decide about it. */
+/** PreviewResult is the card that a viewer would see, and the privacy decisions behind it. */
 interface PreviewResult {
   card: PersonItem;
   decisions: readonly PrivacyDecision[];
@@ -49,7 +50,7 @@ export function ProfilePreview() {
         .then((next) => {
           if (!late) seen.value = next;
         });
-    else seen.value = undefined; // What was true before may not be any more.
+    else seen.value = undefined; // Do not show a possibly stale preview offline.
     return () => {
       late = true;
     };
@@ -114,7 +115,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
         : strings.notFor(who);
   const hidden = decisions
     .filter((d) => d.act !== 'SEE_LIVE' && (d.act !== 'SEE_NEARBY' || nearbyEnabled.value))
-    .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button says that.
+    .filter((d) => !d.allowed && d.act! in strings.acts && d.act !== 'SEND_MESSAGE'); // The button already shows this rule.
   return (
     <>
       <div class="card">

@@ -1,4 +1,4 @@
-// Where the server asks how old people are, everybody can say that somebody is too young for it.
+// Reports a user as underage. Available only on servers that ask for users' ages.
 
 import { useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
@@ -32,7 +32,7 @@ const reporting = (user_id: string) => () => {
       () => {
         state.value = 'writing';
       },
-    ); // The page shows the server's sentence.
+    ); // The outbox reports the error.
   };
   return (
     <Sheet title={strings.reportAge}>

@@ -1,5 +1,4 @@
-// What stands below a direct that is not open on the person's side: a request, or a chat with
-// somebody whom they have blocked.
+// The bar at the bottom of a direct chat that is a message request, or whose peer the user has blocked.
 
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';

@@ -1,4 +1,5 @@
-// Who has made a request of any kind during this visit. One that ends without a yes leaves them a stranger.
+// Tracks the senders of requests and invitations since the page loaded, so that they are still treated as
+// strangers after a request is declined or withdrawn.
 
 import { effect, signal } from '@preact/signals';
 import { invitations } from '../groups/invitations.ts';
@@ -6,10 +7,13 @@ import { dialogs, requests } from '../store/state.ts';
 import { followRequests } from './follows.ts';
 import { incomingFriendRequests } from './pending-friends.ts';
 
-/** askers have the groups to which they have invited the person, and 0 for any other request. */
+/**
+ * Maps each requester to the IDs of the groups that they invited the user to. 0 stands for any other kind
+ * of request.
+ */
 const askers = signal<ReadonlyMap<string, readonly number[]>>(new Map());
 
-/** isUnacceptedRequester says whether somebody has asked, and the person has agreed to nothing. */
+/** isUnacceptedRequester reports whether `user` has sent requests and none of them was accepted. */
 export const isUnacceptedRequester = (user: string) =>
   Boolean(askers.value.get(user)?.every((group) => !dialogs.value.has(group)));
 
@@ -22,7 +26,10 @@ export function recordRequesters(all: readonly { user_id?: string; group?: numbe
     );
 }
 
-/** recordAccepted is for a yes that makes no friend, chat or group of the person's. */
+/**
+ * recordAccepted records an acceptance that creates no friendship, chat or membership, such as approving a
+ * follower.
+ */
 export function recordAccepted(user: string) {
   askers.value = new Map([...askers.value].filter(([other]) => other !== user));
 }

@@ -1,5 +1,3 @@
-// One rule: for whom it allows something, and for whom it never or always does.
-
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
@@ -14,10 +12,10 @@ import { isUnder16 } from './report-age.tsx';
 import { audiences, setAudience, ruleFor, rules, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
 
-/** So many exceptions are listed. Who has more has chosen the wrong audience. */
+/** The maximum number of exceptions shown. The list is not paginated. */
 const listed = 200;
 
-/** ruleSheet returns the sheet for a rule. */
+/** ruleSheet returns the sheet for editing a privacy rule's audience and exceptions. */
 export const ruleSheet = (act: RuleAction) => () => {
   const exceptions = useSignal<readonly PrivacyException[] | undefined>(undefined);
   const count = ruleFor(act)?.exceptions;

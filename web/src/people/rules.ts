@@ -1,9 +1,9 @@
-// By which rules others see and reach the person.
+// The privacy rules that control who can see and contact the user.
 
 import type { PrivacyAction, Audience, PrivacySetting } from '../api/types.gen.ts';
 import { userResource, type Action } from '../store/resource.ts';
 
-/** Each audience contains those after it. */
+/** The audiences from widest to narrowest. Each includes all later ones. */
 export const audiences = ['EVERYBODY', 'ACQUAINTED', 'CONTACTS', 'FRIENDS', 'NOBODY'] as const;
 export type RuleAudience = (typeof audiences)[number];
 
@@ -24,13 +24,13 @@ export type RuleAction = (typeof visibilityActions | typeof contactActions)[numb
 
 export type Rules = readonly PrivacySetting[];
 
-/** applyAction is what the rules are when the person has done something. */
+/** applyAction optimistically applies a pending action to the rules. */
 export function applyAction(rules: Rules, { method, request }: Action): Rules {
   if (method !== 'Privacy.Set') return rules;
   return rules.map((r) => (r.act === request.act ? { ...r, audience: request.audience } : r));
 }
 
-/** rules are empty until they are known. */
+/** The user's privacy rules. Empty until loaded. */
 export const rules = userResource<Rules>({
   key: 'rules',
   first: [],
@@ -41,9 +41,9 @@ export const rules = userResource<Rules>({
 
 export const ruleFor = (act: PrivacyAction) => rules.value.find((r) => r.act === act);
 export const setAudience = (act: PrivacyAction, audience: Audience) =>
-  void rules.does('Privacy.Set', { act, audience }).catch(() => {}); // The page shows the server's sentence.
+  void rules.does('Privacy.Set', { act, audience }).catch(() => {}); // The outbox reports the error.
 
-/** sharesReadReceipts says whether others see how far the person has read; undefined: not known yet. */
+/** Whether the user sends read receipts, or undefined while loading. */
 export const sharesReadReceipts = userResource<boolean | undefined>({
   key: 'sharing',
   first: undefined,

@@ -1,4 +1,4 @@
-// A star and tags sort the person's friends. Only they see them.
+// Stars and tags for organizing friends. They are visible only to the current user.
 
 import { useSignal } from '@preact/signals';
 import { Icon } from '../ui/icons.tsx';
@@ -8,7 +8,7 @@ import { t } from '../i18n/all.ts';
 import { allTags, friendOf, tag } from './friends.ts';
 import { strings } from './strings.ts';
 
-const [maxTags, maxTagChars] = [10, 32]; // As on the server.
+const [maxTags, maxTagChars] = [10, 32]; // These match the server's limits.
 
 export function Tags({ id }: { id: string }) {
   const { starred, tags = [] } = friendOf(id) ?? {};
@@ -86,7 +86,7 @@ const tagging = (id: string) => () => {
   );
 };
 
-/** TagChips are all tags that the person has given to anybody. */
+/** TagChips renders a toggle for each tag that the user has assigned to a friend. */
 export const TagChips = ({ on, turn }: { on: (tag: string) => boolean; turn: (tag: string) => void }) =>
   allTags.value.length ? (
     <div class="chosen tags" role="group" aria-label={strings.tags}>

@@ -1,19 +1,22 @@
-// Reads the names and phone numbers in an address book: a file in the format vCard, of any version.
+// Extracts names and phone numbers from vCard files of any version.
 
 import type { PhoneContact } from '../api/types.gen.ts';
 import { compactNumber } from '../i18n/digits.ts';
 
-/** A Card is a person in an address book, with the numbers as they were written down. */
+/** A Card is an address book entry. Its numbers are not normalized. */
 export interface Card {
   first: string;
   last: string;
   numbers: string[];
 }
 
-/** maxCards is how many people are read: the server keeps no more for anybody. */
+/** The maximum number of entries to parse, which matches the server's per-user limit. */
 export const maxCards = 5000;
 
-/** parseVCards returns who has a phone number. Everything else in the file is left out. */
+/**
+ * parseVCards returns the entries that have a phone number. It ignores all fields except names and
+ * numbers.
+ */
 export function parseVCards(file: string): Card[] {
   const cards: Card[] = [];
   let card: (Card & { whole: string }) | undefined;
@@ -43,7 +46,7 @@ export function parseVCards(file: string): Card[] {
   return cards;
 }
 
-/** linesOf returns the lines of a file, each as long as it was before it was folded. */
+/** linesOf splits a file into lines, joining folded lines and quoted-printable soft breaks. */
 const linesOf = (file: string) =>
   file
     .replace(/\r\n?/g, '\n')
@@ -51,7 +54,7 @@ const linesOf = (file: string) =>
     .replace(/\n[ \t]/g, '')
     .split('\n');
 
-/** wordsOf undoes how old phones write letters: =C3=BC is ü. */
+/** wordsOf decodes a quoted-printable value, as exported by older phones. For example, =C3=BC becomes ü. */
 function wordsOf(value: string, settings: string[]): string {
   if (!settings.some((s) => s.endsWith('QUOTED-PRINTABLE'))) return value;
   try {
@@ -61,10 +64,10 @@ function wordsOf(value: string, settings: string[]): string {
   }
 }
 
-/** The longest name that every server takes, in characters. */
+/** The maximum name length that every server accepts, in characters. */
 const longest = 64;
 
-/** cleanName is a name as the server takes it. */
+/** cleanName unescapes a name, replaces control characters, and truncates it to the server's limit. */
 export const cleanName = (value: string) =>
   [
     ...value

@@ -1,4 +1,5 @@
-// A new room, and the way back to those that the person runs: they are in no list of chats.
+// The sheet for creating a room. It also lists the rooms that the user manages, because rooms are not in
+// the chat list.
 
 import { useSignal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';

@@ -1,4 +1,4 @@
-// Who is in a room, what admins can do about them, and the room's settings.
+// A room's participant list, moderation actions and settings.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -18,10 +18,10 @@ import { formatDuration, formatNumber, t } from '../i18n/all.ts';
 import { isRoomAdmin, type RoomSession } from './session.ts';
 import { strings } from './strings.ts';
 
-/** The times of a mute, in seconds. */
+/** The available mute durations, in seconds. */
 const mutes = [600, 24 * 3600];
 
-/** actsOn is what the person may do about somebody. */
+/** actsOn returns the moderation actions that the current user may take on a participant. */
 function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus) {
   const owns = visit.about.value?.status === 'OWNER';
   const set = (to?: RoomStatus['kind'], seconds?: number) => () => {
@@ -64,10 +64,13 @@ export const personMenu = (e: Event, visit: RoomSession, who: RoomStatus) =>
     ...actsOn(visit, who),
   ]);
 
-/** A list is asked for again at most this often while people come and go, in ms. */
+/** The minimum time between list refreshes, in milliseconds per loaded page. */
 const calm = 1000;
 
-/** People has the first pages of a list. What can be done about somebody opens in their row: a menu would be behind the sheet. */
+/**
+ * People renders a paginated participant list. Actions expand inline, because a menu would open behind the
+ * sheet.
+ */
 function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' | 'Rooms.Statuses' }) {
   const list = useSignal<{ people: RoomStatus[]; more: boolean }>({ people: [], more: false });
   const pages = useSignal(1);
@@ -91,7 +94,7 @@ function People({ visit, method }: { visit: RoomSession; method: 'Rooms.People' 
     const timer = setTimeout(
       () => void load().catch(() => {}),
       Math.max(0, asked.current.at + calm * pages.value - Date.now()),
-    ); // The next connection stirs it.
+    ); // A failed load is retried on reconnect.
     return () => clearTimeout(timer);
   }, [visit.stirred.value, pages.value]);
   return (

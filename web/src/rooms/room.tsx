@@ -1,4 +1,4 @@
-// A room. To have it on the screen is to be in it.
+// The room screen. The user is in the room for as long as it is open.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
@@ -17,7 +17,10 @@ import { personMenu, Settings, ParticipantsSheet } from './people.tsx';
 import './rooms.css';
 import { strings } from './strings.ts';
 
-/** Room asks first if only a link has led there. To enter at once would tell another site who its visitor is. */
+/**
+ * Room asks before joining if it was opened directly from a link. Otherwise another site could identify
+ * its visitors by redirecting them to a room.
+ */
 export function Room({ conversation }: { conversation: number }) {
   const agreed = useSignal(hasInteracted);
   if (agreed.value) return <RoomView conversation={conversation} />;
@@ -141,7 +144,7 @@ function RoomView({ conversation }: { conversation: number }) {
   );
 }
 
-/** RoleOffer asks whether the person wants the role that the owner has offered. */
+/** RoleOffer prompts the user to accept or decline a role that the owner has offered. */
 function RoleOffer({ visit: { conversation_id, about } }: { visit: RoomSession }) {
   const role = about.value!.offered;
   if (role !== 'ADMIN' && role !== 'OWNER') return null;
@@ -164,7 +167,7 @@ function RoleOffer({ visit: { conversation_id, about } }: { visit: RoomSession }
   );
 }
 
-/** Lines follows the latest, unless the person has scrolled away from it. */
+/** Lines renders the messages, and scrolls to new ones unless the user has scrolled up. */
 function Lines({ visit }: { visit: RoomSession }) {
   const box = useRef<HTMLDivElement>(null);
   const follows = useRef(true);
@@ -230,7 +233,7 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
   );
 }
 
-/** RoomComposer puts a text back into the field if it is refused, for nothing sends it again. */
+/** RoomComposer restores the text if sending fails, because room messages are not retried. */
 function RoomComposer({ visit }: { visit: RoomSession }) {
   const text = useSignal('');
   const { conversation_id, about, inside } = visit;

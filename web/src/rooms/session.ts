@@ -1,11 +1,12 @@
-// Being in a room. What is said is only in this page's memory: it is not kept on the device, and never waits in the outbox.
+// The state of a joined room. Messages are held only in memory, and bypass both local storage and the
+// outbox.
 
 import { signal, type Signal } from '@preact/signals';
 import { call, socket, type ApiError } from '../api/socket.ts';
 import type { GetRoomResponse, RoomMessage } from '../api/types.gen.ts';
 import { onEvent } from '../store/sync.ts';
 
-/** A Line is something that was said or, without that, a time in which the connection was lost. */
+/** A Line is a message or, if `said` is missing, a marker for a lost connection. */
 export interface Line {
   key: number;
   at: number;
@@ -18,13 +19,13 @@ export interface RoomSession {
   lines: Signal<readonly Line[]>;
   inside: Signal<boolean>;
   out: Signal<{ why: 'full' | 'denied' | 'gone' | 'ended'; sentence?: string } | undefined>;
-  stirred: Signal<number>; // How often the people or their standings may have changed.
+  stirred: Signal<number>; // Incremented when the participants or their statuses may have changed.
 }
 
-/** The page draws as many lines as in a conversation. Older ones are gone. */
+/** The maximum number of lines to keep, which matches a chat's render window. Older lines are discarded. */
 const mostLines = 240;
 
-/** full is the server's code for a subscription for which there is no seat. */
+/** The unsubscribe code that the server sends when a room is full. */
 const full = 106;
 
 export const newRoomSession = (conversation_id: number): RoomSession => ({
@@ -39,7 +40,10 @@ export const newRoomSession = (conversation_id: number): RoomSession => ({
 export const isRoomAdmin = ({ about }: RoomSession) =>
   about.value?.status === 'ADMIN' || about.value?.status === 'OWNER';
 
-/** enterRoom is in the room until the returned function is called, or the server ends it. */
+/**
+ * enterRoom subscribes to a room and returns a function that leaves it. If the server ends the
+ * subscription, it sets `out`.
+ */
 export function enterRoom({ conversation_id, about, lines, inside, out, stirred }: RoomSession): () => void {
   const client = socket();
   if (!client) return () => {};
@@ -82,7 +86,7 @@ export function enterRoom({ conversation_id, about, lines, inside, out, stirred 
     });
   });
   subscription.on('unsubscribed', ({ code }) => {
-    // 0: it was ended here. Otherwise only Rooms.Get says why.
+    // Code 0 means that this client unsubscribed. For other codes, call Rooms.Get to find the reason.
     inside.value = false;
     if (code)
       ask().then(() => {

@@ -1,4 +1,4 @@
-// The strings of rooms. They are loaded with their screens, in the language of the page.
+// Lazily loads the strings for the room screens in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';
