@@ -1,4 +1,4 @@
-// What concerns the whole page: that there is no connection, and what the server has refused.
+// App-wide notices: the offline banner and the error toast.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -8,7 +8,7 @@ import { t } from './i18n/index.ts';
 import { Icon } from './ui/icons.tsx';
 import { Lazy } from './ui/lazy.tsx';
 
-/** A short cut is not worth a word. */
+/** Delay in ms before the offline banner appears, so that brief disconnects go unnoticed. */
 const offlineDelay = 2000;
 
 export function StatusBanner() {

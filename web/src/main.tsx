@@ -1,4 +1,4 @@
-// The page begins here: who is signed in, in which language, and what the address asks for.
+// App entry point: loads the language, restores the session and renders the current route.
 
 import { computed } from '@preact/signals';
 import { render } from 'preact';
@@ -36,7 +36,7 @@ import { startSync } from './store/sync.ts';
 import { language, formatNumber, preferredLanguage, setLanguage, t } from './i18n/index.ts';
 import { unreadNotices } from './tribes/activity.ts';
 
-/** Where the server has said that it offers no people nearby, their address is like an unknown one. */
+/** True once the server reports that Nearby is disabled. The Nearby route then shows the chat list. */
 const unoffered = computed(() => Boolean(nearby.value) && !nearbyEnabled.value);
 
 function App() {
@@ -200,7 +200,10 @@ function Chat() {
   );
 }
 
-/** followLink says whether a link in the address has signed somebody in. Anybody can send one, so it displaces nobody without asking. */
+/**
+ * followLink signs in with the token in the URL and reports whether it succeeded. Anyone can send a
+ * sign-in link, so replacing an existing session requires confirmation.
+ */
 async function followLink(back?: string): Promise<boolean> {
   const next = consumeSignInLink(back);
   if (!next) return false;
@@ -227,7 +230,7 @@ listenForLongPress();
 addEventListener('keydown', handleShortcut);
 addEventListener('hashchange', async (event) => {
   closeMenu();
-  if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in a page that is already here.
+  if (await followLink(new URL(event.oldURL).hash)) location.reload(); // A sign-in link was opened in the running app.
 });
 globalThis.navigation?.addEventListener('navigate', (event) => {
   if (event.navigationType === 'traverse') closeSheet();

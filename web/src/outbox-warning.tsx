@@ -1,4 +1,4 @@
-// Says which changes the outbox has given up.
+// Warns about changes that expired in the outbox without a response from the server.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -9,7 +9,7 @@ import { dialog } from './store/state.ts';
 import { formatDateTime, t } from './i18n/all.ts';
 import { Icon } from './ui/icons.tsx';
 
-/** OutboxWarning names one at a time, so that none is closed unseen. */
+/** OutboxWarning shows one expired change at a time, so that the user sees each before dismissing it. */
 export function OutboxWarning() {
   const undone = useSignal<readonly OutboxItem[]>([]);
   useEffect(
@@ -39,7 +39,7 @@ export function OutboxWarning() {
   );
 }
 
-/** The first pattern that fits a method says what kind of change it is. */
+/** Change categories by API method. The first matching pattern wins. */
 const kinds = Object.entries({
   edit: /^Messages\.Edit$/,
   forward: /^Messages\.Forward$/,
@@ -51,7 +51,10 @@ const kinds = Object.entries({
   other: /./,
 }) as [keyof typeof t.undone, RegExp][];
 
-/** Change has the text of an edit, which is nowhere else. It says nothing of a hidden chat. */
+/**
+ * Change describes an expired change. It includes the text of an edit, because this may be the only copy.
+ * For hidden chats it omits the title and text.
+ */
 function Change({ of }: { of: OutboxItem }) {
   const d = dialog(laneOf(of) ?? 0);
   const [kind] = kinds.find(([, methods]) => methods.test(of.method))!;

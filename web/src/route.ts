@@ -1,4 +1,4 @@
-// Where the person is, as the part of the address after #: a link leads back there.
+// Hash-based routing: parses the URL fragment and builds links to screens.
 
 import { signal } from '@preact/signals';
 
@@ -38,7 +38,7 @@ const read = (): Route => {
       return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
     if (at === 'people' || at === 'ask') return { at, who: decodeURIComponent(a ?? '') };
   } catch {
-    /* A broken address is like an unknown one. */
+    /* Treat a malformed URL as an unknown route. */
   }
   return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
 };
@@ -50,13 +50,13 @@ export const readRoute = () => {
 addEventListener('hashchange', readRoute);
 addEventListener('click', (e) => {
   if ((e.target as Element).closest('a')?.href === location.href) readRoute();
-}); // A link leads to its message a second time, too.
+}); // Links to the current URL fire no hashchange, but must still jump to their message.
 
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') =>
   `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
-/** toComment adds one of its comments to the address of a post. */
+/** toComment returns the URL of a comment, given the URL of its post. */
 export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment/${seq}` : post);
 export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';

@@ -1,4 +1,4 @@
-// The keys that work everywhere. Those of a part are with the part; profiles/shortcuts.tsx lists all.
+// Global keyboard shortcuts. Components handle their own keys; profiles/shortcuts.tsx shows the full list.
 
 import { openShortcuts } from './profiles/open.tsx';
 import { navigate, route, toAsk, toChat, toTribe } from './route.ts';
@@ -7,8 +7,8 @@ import { chats } from './store/state.ts';
 
 export function handleShortcut(event: KeyboardEvent) {
   if (event.repeat && ['Enter', ' '].includes(event.key) && event.target instanceof HTMLButtonElement)
-    event.preventDefault(); // It is held from before this button had the focus.
-  if (event.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return; // They have keys of their own.
+    event.preventDefault(); // The key was already held down when this button gained focus.
+  if (event.defaultPrevented || document.querySelector('dialog[open], :popover-open')) return; // Dialogs and menus handle their own keys.
   const act =
     (event.metaKey || event.ctrlKey) && event.key === 'k'
       ? focusSearch
@@ -28,7 +28,7 @@ export function handleShortcut(event: KeyboardEvent) {
 
 const writes = (field: HTMLElement) => field.matches('input, textarea, [contenteditable]');
 
-/** step goes to the next chat of the list, or to the one before. */
+/** step opens the next (1) or previous (-1) chat in the list. */
 function step(by: 1 | -1) {
   const at = route.value;
   const now =
@@ -41,10 +41,13 @@ function step(by: 1 | -1) {
   if (next) navigate(toChat(next.conversation_id!));
 }
 
-/** back goes from what is about a chat to the chat, and from there to its place in the list. */
+/**
+ * back navigates up one level, for example from chat details to the chat, and from the chat to its row in
+ * the list.
+ */
 function back() {
   const at = route.value;
-  const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // An open post knows from which list it is.
+  const up = document.querySelector<HTMLElement>('.one-post > .bar > a'); // The back link of an open post.
   if (up) return up.click();
   if (at.at === 'tribes' && at.path[0])
     return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
@@ -53,6 +56,6 @@ function back() {
   if (at.at !== 'chat' || at.details) return navigate(at.at === 'chat' ? toChat(at.conversation) : '#/');
   const row = () => document.querySelector<HTMLElement>(`.dialogs [href="${toChat(at.conversation)}"]`);
   if (!showsResults.value)
-    addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Results know their place themselves.
+    addEventListener('hashchange', () => requestAnimationFrame(() => row()?.focus()), { once: true }); // Search results restore focus themselves.
   navigate('#/');
 }

@@ -1,16 +1,15 @@
-// Keeps the built files, so that the page opens without a network. Their names change with
-// their content; the page itself is asked for first, and taken from here only when nobody answers.
-// It also shows notifications.
+// Service worker that caches the app for offline use and shows push notifications. Assets have
+// content-hashed names and are served cache-first. The HTML page is served network-first.
 
 import { notify } from './push/notify.ts';
 
-/** worker is the global object, which TypeScript takes for one of another kind. */
+/** TypeScript does not know that `self` is a service worker scope here. */
 const worker = self as unknown as ServiceWorkerGlobalScope;
 
 const place = 'kith';
 const page = '/';
 
-/** The server answers everybody alike, whatever a browser says of where a request comes from. */
+/** Responses do not depend on the request's origin, so cache lookups ignore the Vary header. */
 const anyVary = { ignoreVary: true };
 
 notify(worker);
@@ -33,7 +32,7 @@ async function fill() {
   const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, ManifestEntry>);
   const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
   const cache = await caches.open(place);
-  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // They are large, and only for people who use areas.
+  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // Large, and needed only by location features.
   await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
   for (const old of await cache.keys()) {
     const { pathname } = new URL(old.url);
@@ -47,7 +46,7 @@ async function newest(request: Request): Promise<Response> {
   try {
     const answer = await fetch(request);
     if (answer.ok) await cache.put(page, answer.clone());
-    return (answer.status >= 500 && (await cache.match(page, anyVary))) || answer; // A proxy answers so while the server is away.
+    return (answer.status >= 500 && (await cache.match(page, anyVary))) || answer; // Proxies return 5xx while the server is down.
   } catch {
     return (await cache.match(page, anyVary)) ?? Response.error();
   }

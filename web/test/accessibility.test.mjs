@@ -244,7 +244,7 @@ browserTest('one reacts, votes, forwards and pins by keyboard alone', async (fix
     await keyboard.press('Tab');
     await keyboard.type(option);
   }
-  await tabTo(ann, ann.page.getByRole('button', { name: 'Ask' }));
+  await tabTo(ann, ann.page.getByRole('button', { name: 'Create' }));
   await keyboard.press('Enter');
   await ann.log.getByRole('button', { name: 'blue' }).waitFor();
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -289,7 +289,7 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   await hasFocus(page.getByRole('dialog').getByRole('searchbox'));
   await keyboard.type('bob');
   await keyboard.press('Enter');
-  await page.getByRole('button', { name: 'Without Bob' }).waitFor();
+  await page.getByRole('button', { name: 'Remove Bob' }).waitFor();
   await keyboard.press('ArrowDown');
   const found = page.getByRole('dialog').getByRole('checkbox', { name: 'Cat' });
   for (let i = 0; i < 3 && !(await isFocused(found)); i++) await keyboard.press('ArrowDown');
@@ -311,7 +311,7 @@ browserTest('one makes a group, leads it and changes settings by keyboard alone'
   await keyboard.press('ArrowRight');
   await choose(ann, 'Make admin');
   await page.getByRole('button', { name: /^Cat.*Admin/ }).waitFor();
-  await hasFocus(page.getByRole('button', { name: 'What to do with Cat' }));
+  await hasFocus(page.getByRole('button', { name: 'Options for Cat' }));
 
   await tabTo(ann, page.getByRole('link', { name: 'Settings' }));
   await keyboard.press('Enter');

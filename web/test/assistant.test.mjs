@@ -135,7 +135,7 @@ browserTest(
     await ann.installWorker();
     ann.link.cut();
     answer.shows('word2');
-    await page.getByText('Offline.').waitFor();
+    await page.getByText('You’re offline.').waitFor();
     ann.link.restore();
     await shows('word1', 'word2');
     await page.reload();

@@ -98,7 +98,7 @@ browserTest(
     await hands(ann, 'drop', dawn);
     await button(sheet(ann), 'Remove dawn.jpg').click();
     await hands(ann, 'dragenter', dusk);
-    await ann.page.getByText('Drop files here').waitFor();
+    await ann.page.getByText('Drop files to send').waitFor();
     await hands(ann, 'drop', dusk);
     await ann.page.getByRole('dialog', { name: 'Send 2 photos' }).waitFor();
     await hasNoBarrier(ann);
@@ -166,7 +166,7 @@ browserTest(
     ann.refusals = [400, 410];
     const heic = { name: 'IMG_1.heic', mimeType: 'image/heic', buffer: Buffer.from('ftypheic') };
     await attaches(ann, heic);
-    await sheet(ann).getByText('It will be sent as a document').waitFor();
+    await sheet(ann).getByText('This will be sent as a file').waitFor();
     await sends(ann);
     assert.deepEqual(await saved(ann, () => button(ann.log, /^Download: IMG_1.heic/).click()), {
       name: heic.name,
@@ -179,7 +179,7 @@ browserTest(
     await button(ann.log, 'Not sent. Try again').click();
     await ann.page.getByRole('menuitem', { name: 'Send original' }).click();
     await ann.page
-      .locator('dialog', { hasText: 'including the location' })
+      .locator('dialog', { hasText: 'including location data' })
       .getByRole('button', { name: 'Send', exact: true })
       .click();
     await until(['IMG_1.heic', 'scan.tif'], async () =>
@@ -281,10 +281,10 @@ browserTest('files: a voice message is recorded and played, one at a time', asyn
   });
   await ann.opens('Bob');
   await bob.opens('Ann');
-  await button(ann.page, 'Record your voice').click();
+  await button(ann.page, 'Record voice message').click();
   await ann.page.getByRole('timer').waitFor();
   await ann.page.keyboard.press('Escape');
-  await button(ann.page, 'Record your voice').click();
+  await button(ann.page, 'Record voice message').click();
   await ann.page
     .getByRole('timer')
     .getByText(/0:(0[2-9]|[1-5])/)
@@ -308,7 +308,7 @@ browserTest('files: a voice message is recorded and played, one at a time', asyn
   await button(long, 'Play').waitFor();
   assert.ok((await position(long)) < 60_000 && (await position(long)) > 30_000, 'it was paused, and has not ended');
 
-  await button(ann.page, 'Record your voice').click();
+  await button(ann.page, 'Record voice message').click();
   await ann.page
     .getByRole('timer')
     .getByText(/0:(0[1-9]|[1-5])/)
@@ -394,7 +394,7 @@ browserTest(
     await attaches(ann, sample);
     await sends(ann);
     await until([1, 1], async () => [await blobsKept(ann), (await ann.call('Files.List')).files?.length]);
-    await button(ann.log, 'Cancel the upload').click();
+    await button(ann.log, 'Cancel upload').click();
     await until([0, undefined], async () => [await blobsKept(ann), (await ann.call('Files.List')).files]);
     assert.equal(await button(ann.log, 'Photo').count(), 0);
     assert.deepEqual(await history(bob, talk), []);
@@ -420,9 +420,9 @@ browserTest(
       conversation_id: talk,
       content: { image: { media: await upload(bob, await sampleImage('dawn', 300, 200)) } },
     });
-    await ann.sees('Being checked…');
+    await ann.sees('Under review…');
     answer = { status: 503, json: { code: 'overloaded' } };
-    await button(ann.log, /Not loaded/).click();
+    await button(ann.log, /Couldn’t load/).click();
     answer = undefined;
     await until([300], () => widths(ann.log));
 
@@ -437,7 +437,7 @@ browserTest(
       conversation_id: talk,
       content: { album: { items: [{ image }, { image: { media: { ref: 'elsewhere' } } }] } },
     });
-    await button(ann.log, 'Photo: This cannot be shown here').waitFor();
+    await button(ann.log, 'Photo: Unsupported attachment').waitFor();
     await until([300, 300], () => widths(ann.log));
     await bob.call('Files.Delete', { request_id: 'gone', ref: image.media.ref });
     await ann.page.goBack();
@@ -471,20 +471,20 @@ browserTest('files: an image that opens once does so once, and its sender does n
   await ann.opens('Bob');
   await bob.opens('Ann');
   await attaches(ann, await sampleImage('night', 1600, 900));
-  await sheet(ann).getByRole('switch', { name: 'Opens once' }).check();
+  await sheet(ann).getByRole('switch', { name: 'View once' }).check();
   await hands(ann, 'paste', await sampleImage('dawn', 300, 200));
-  await sheet(ann).getByText('Only a single photo can open once').waitFor();
+  await sheet(ann).getByText('View once works only for a single photo').waitFor();
   assert.ok(await button(sheet(ann), 'Send').isDisabled());
   await button(sheet(ann), 'Remove dawn.jpg').click();
   await sends(ann);
 
   await bob.context.route('**/v1/files/**', () => {}); // The line is slow, and he gives up.
-  await button(bob.log, /^Open the photo/).click();
+  await button(bob.log, /^Open view-once photo/).click();
   await sheet(bob).getByText('Loading…').waitFor();
   await bob.page.keyboard.press('Escape');
   await bob.page.reload();
   await bob.context.unrouteAll();
-  await button(bob.log, /^Open the photo/).click();
+  await button(bob.log, /^Open view-once photo/).click();
   await until([1280], () => widths(sheet(bob)));
   assert.equal(await button(sheet(bob), 'Download').count(), 0);
   await bob.page.keyboard.press('Escape');
@@ -495,7 +495,7 @@ browserTest('files: an image that opens once does so once, and its sender does n
   bob.link.cut();
   await bob.page.reload();
   await bob.sees('No longer available');
-  await ann.log.getByText('Opens once').click({ button: 'right' });
+  await ann.log.getByText('View once').click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
   assert.equal(await ann.page.getByRole('menuitem', { name: /Forward|Edit/ }).count(), 0);
   assert.deepEqual(await widths(ann.log), []);
@@ -509,7 +509,7 @@ browserTest(
     await ann.page.evaluate(() => {
       location.hash = '#/settings/profile';
     });
-    await button(ann.page, 'Change picture').click();
+    await button(ann.page, 'Change photo').click();
     await chooses(ann, await sampleImage('dawn'), () => button(sheet(ann), 'Upload a photo').click());
     await sheet(ann).getByRole('slider').fill('2');
     await hasNoBarrier(ann);

@@ -340,7 +340,7 @@ class Person {
   async goesOffline() {
     await this.installWorker();
     this.link.cut();
-    await this.page.getByText('Offline.').waitFor();
+    await this.page.getByText('You’re offline.').waitFor();
   }
 
   /** reads returns everything in the log that looks like this, in order. */

@@ -124,7 +124,7 @@ browserTest('a group is made with whom one knows, and one reads who is not in it
   await sheet.getByRole('button', { name: 'Group or channel' }).click();
   await sheet.getByRole('textbox', { name: 'Name' }).fill('Film club');
   await sheet.getByRole('textbox', { name: 'Name' }).press('Enter');
-  await ann.page.getByRole('dialog', { name: 'One person is not in the chat yet' }).getByText('Eve').waitFor();
+  await ann.page.getByRole('dialog', { name: '1 person wasn’t added' }).getByText('Eve').waitFor();
   await ann.page.keyboard.press('Escape');
   await ann.writes('a-1');
   await bob.opens('Film club');
@@ -179,7 +179,7 @@ browserTest('who may do what in a group is on the screen only for those who may'
       .nth(1)
       .waitFor();
   }
-  const forAdmins = /^(Edit|Rules|Removed|What to do with .*)$/;
+  const forAdmins = /^(Edit|Permissions|Removed|Options for .*)$/;
   await until(4, () => ann.page.getByRole('button', { name: forAdmins }).count());
   assert.equal(await bob.page.getByRole('button', { name: forAdmins }).count(), 0);
   await ann.call('Groups.SetRole', { conversation_id: group, request_id: 'admin', user_id: bob.id, role: 'ADMIN' });
@@ -203,10 +203,10 @@ browserTest('somebody who writes and leaves can be kept out', async (fixture) =>
   await bob.says(conversation_id, 'buy this');
   await bob.call('Groups.Leave', { conversation_id });
   await ann.opens('Choir');
-  await ann.chooses('Remove the author', 'buy this');
-  await ann.page.getByText('They come back only if an admin allows it.').waitFor();
+  await ann.chooses('Remove sender', 'buy this');
+  await ann.page.getByText('They can’t rejoin unless an admin unbans them.').waitFor();
   await ann.page.getByRole('dialog').getByRole('combobox').selectOption({ label: '1 hour' });
-  await ann.page.getByText('They can come back after 1 hour').waitFor();
+  await ann.page.getByText('They can rejoin after 1 hour').waitFor();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await until(true, async () => JSON.stringify(await ann.call('Groups.Bans', { conversation_id })).includes(bob.id));
 });

@@ -43,7 +43,7 @@ browserTest('scrolling up 5,000 messages while others write: the text in view do
   await bob.says(talk, 'And now?', { reply: { seq: first } });
   await goToNewest(ann);
   await until(true, () => isInView(ann, 'And now?'));
-  await ann.log.getByRole('link', { name: 'Go to the message that this answers' }).last().click();
+  await ann.log.getByRole('link', { name: 'Go to original message' }).last().click();
   await until(true, () => isInView(ann, 'The first message'));
   await ann.page.goBack();
   await goToNewest(ann);
@@ -133,7 +133,7 @@ for (const [count, where] of [
   });
 }
 
-const goToNewest = (person) => person.page.getByRole('button', { name: /new message|To the newest message/ }).click();
+const goToNewest = (person) => person.page.getByRole('button', { name: /new message|Go to latest message/ }).click();
 
 /** isInView says whether a text is on the screen, and not only in the page. */
 async function isInView(person, text) {
@@ -203,7 +203,10 @@ function refuse(text) {
           () =>
             this.dispatchEvent(
               new MessageEvent('message', {
-                data: JSON.stringify({ id: JSON.parse(line).id, error: { code: 503, message: 'busy' } }),
+                data: JSON.stringify({
+                  id: JSON.parse(line).id,
+                  error: { code: 503, message: '{"code":"overloaded"}' },
+                }),
               }),
             ),
           20,
@@ -318,7 +321,7 @@ browserTest('a link past unread messages leaves them unread, and a button leads 
   for (const by of [-0.2, 0.2, -1]) await inView(ann, by);
   await pause(1500); // A read marker would have left by now.
   assert.equal((await ann.dialog(talk)).state.unread, 80);
-  await ann.page.getByRole('button', { name: 'To the newest message' }).waitFor();
+  await ann.page.getByRole('button', { name: 'Go to latest message' }).waitFor();
   await fixture.screenshot(ann, 'past-unread');
   await ann.page.getByRole('button', { name: '80 new messages' }).click();
   await until(true, () => isInView(ann, 'Good morning'));
@@ -345,7 +348,7 @@ browserTest(
     await ann.page.evaluate(() => {
       for (const event of ['offline', 'online']) dispatchEvent(new Event(event));
     }); // It connects at once.
-    await ann.page.getByText('Offline.').waitFor({ state: 'detached' });
+    await ann.page.getByText('You’re offline.').waitFor({ state: 'detached' });
     await pause(1500); // A read marker would have left by now.
     await ann.page.getByRole('button', { name: '302 new messages' }).click();
     await until(true, () => isInView(ann, 'Good morning'));
@@ -466,7 +469,7 @@ browserTest(
     await other.sees('for good');
     await other.page.clock.setSystemTime(Date.now());
     other.link.restore();
-    await other.page.getByText('Offline.').waitFor({ state: 'detached' });
+    await other.page.getByText('You’re offline.').waitFor({ state: 'detached' });
     await bob.call('Directs.Clear', { conversation_id: talk });
     await other.seesNoMore('for good');
     await bob.says(talk, 'A new beginning');
@@ -523,7 +526,7 @@ browserTest(
     });
     ann.link.restore();
     await until('cut', () => ann.link.state);
-    await ann.page.getByText('Offline.').waitFor();
+    await ann.page.getByText('You’re offline.').waitFor();
     await pause(6000); // Its request has failed by then.
     assert.equal(await placeOf(ann, seq - 1), before);
     ann.link.restore();
@@ -602,10 +605,10 @@ browserTest('when the unread messages on the screen expire, the later ones stay 
   await until(true, async () => (await ann.dialog(talk)).state.read > 5);
   await other.goesOffline();
   await other.page.clock.setSystemTime(Date.now() + 86_400_000);
-  await until(0, () => other.log.getByText('deletes itself').count());
+  await until(0, () => other.log.getByText('disappearing message').count());
   await other.page.clock.setSystemTime(Date.now());
   other.link.restore();
-  await other.page.getByText('Offline.').waitFor({ state: 'detached' });
+  await other.page.getByText('You’re offline.').waitFor({ state: 'detached' });
   await pause(3000); // A read marker would have left by now.
   assert.ok((await ann.dialog(talk)).state.unread > 270);
 });

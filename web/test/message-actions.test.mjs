@@ -16,7 +16,7 @@ browserTest('people vote, see how the vote stands, and that it is over', async (
   await form.getByRole('textbox', { name: 'Question' }).fill('Where?');
   await form.getByRole('textbox', { name: 'Option 1' }).fill('Noodles');
   await form.getByRole('textbox', { name: 'Option 2' }).fill('Rice');
-  await form.getByRole('button', { name: 'Ask' }).click();
+  await form.getByRole('button', { name: 'Create' }).click();
   await bob.log.getByRole('button', { name: 'Rice' }).click();
   await ann.log.getByRole('button', { name: 'Rice 1' }).waitFor();
   await ann.log.getByText('1 vote').waitFor();
@@ -38,7 +38,7 @@ browserTest('who is mentioned learns it, and what was to be sent later can be se
   await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
   await ann.page.getByRole('button', { name: 'Send now' }).click();
-  await bob.row('Lunch').getByTitle('You are mentioned').waitFor();
+  await bob.row('Lunch').getByTitle('You were mentioned').waitFor();
 });
 
 browserTest('what could not be sent at its time is kept, and says so', async (fixture) => {
@@ -55,7 +55,7 @@ browserTest('what could not be sent at its time is kept, and says so', async (fi
   await senders('ADMIN');
   await bob.call('Timers.ChangeScheduled', { conversation_id, id, now: true });
   await bob.page.getByRole('button', { name: 'Not sent: 1' }).click();
-  await bob.page.getByText('It is kept for a week').waitFor();
+  await bob.page.getByText('Kept for a week').waitFor();
   await senders('MEMBER');
   await bob.page.getByRole('button', { name: 'Send now' }).click();
   await ann.row('Lunch').getByText('happy birthday').waitFor();
@@ -150,7 +150,7 @@ browserTest('what is scheduled without a network is listed, and can be taken bac
   await ann.page.reload();
   await ann.begins('happy birthday');
   ann.link.cut();
-  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByText('You’re offline.').waitFor();
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'In an hour' }).click();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
@@ -175,10 +175,10 @@ browserTest('what is deleted without a network shows that this waits', async (fi
   await ann.page.getByRole('button', { name: '1 scheduled' }).waitFor();
   await ann.goesOffline();
   await ann.revokes('oops');
-  await ann.log.getByText('Will be deleted when you are online').waitFor();
+  await ann.log.getByText('Will be deleted when you’re online').waitFor();
   await ann.page.getByRole('button', { name: '1 scheduled' }).click();
-  await ann.page.getByRole('dialog').getByRole('button', { name: 'Do not send' }).click();
-  await ann.page.getByRole('dialog').getByText('It will still be sent, unless').waitFor();
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await ann.page.getByRole('dialog').getByText('or this will still be sent').waitFor();
   await fixture.screenshot(ann, 'deleted-offline');
   ann.link.restore();
   await until(0, () => ann.page.getByText(/Will be deleted|oops|I resign/).count());
@@ -207,7 +207,7 @@ browserTest('a menu that cannot be loaded says so', async (fixture) => {
   await ann.opens('Bob');
   await ann.begins('happy birthday');
   ann.link.cut();
-  await ann.page.getByText('Offline.').waitFor();
+  await ann.page.getByText('You’re offline.').waitFor();
   await ann.page.getByRole('button', { name: 'Send' }).click({ button: 'right' });
-  await ann.page.getByRole('alert').getByText('Check the connection').waitFor();
+  await ann.page.getByRole('alert').getByText('Check your connection').waitFor();
 });

@@ -85,7 +85,7 @@ browserTest('without a network the page opens with what was read', async (fixtur
   ann.link.cut();
   await ann.page.reload();
   await ann.sees('read me later');
-  await ann.page.getByRole('status').getByText('Offline.').waitFor();
+  await ann.page.getByRole('status').getByText('You’re offline.').waitFor();
 });
 
 browserTest(
@@ -126,7 +126,7 @@ browserTest('a quote says what the message says now, and leads to it', async (fi
   await ann.sees('fine');
   await ann.edits('at seven', 'at eight');
   for (const person of [ann, bob]) {
-    await person.log.getByRole('link', { name: 'Go to the message that this answers' }).getByText('at eight').waitFor();
+    await person.log.getByRole('link', { name: 'Go to original message' }).getByText('at eight').waitFor();
     await person.seesNoMore('at seven');
   }
 });
@@ -136,7 +136,7 @@ for (const [what, word, fail] of [
   [
     'sync that met a busy server',
     'Dialogs.Sync',
-    (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: 'busy' } })),
+    (socket, { id }) => socket.send(JSON.stringify({ id, error: { code: 503, message: '{"code":"overloaded"}' } })),
   ],
 ]) {
   browserTest(`a ${what} is tried again`, async (fixture) => {

@@ -18,7 +18,7 @@ browserTest('who is discreet in a chat shows nobody what they read, and sees it 
   const talk = await fixture.direct(ann, bob);
   await bob.says(talk, 'are you there?');
   await about(ann, 'Bob');
-  await ann.page.getByRole('switch', { name: 'Discreet here' }).check();
+  await ann.page.getByRole('switch', { name: 'Hide read receipts and typing' }).check();
   const info = async () => (await ann.call('Dialogs.List')).dialogs[0].info;
   await until(true, async () => (await info()).discreet);
   await ann.says(talk, 'hello');
@@ -39,14 +39,14 @@ browserTest(
     await ann.opens('Bob');
     await ann.sees('a secret');
     await about(bob, 'Ann');
-    await bob.page.getByRole('switch', { name: 'Protect messages' }).check();
-    await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor();
+    await bob.page.getByRole('switch', { name: 'Restrict forwarding' }).check();
+    await ann.page.getByText('Forwarding is restricted in this chat').waitFor();
     await ann.log.getByText('a secret').click({ button: 'right' });
     await ann.page.getByRole('menuitem', { name: 'Reply' }).waitFor();
     await until(0, () => ann.page.getByRole('menuitem', { name: /Forward|Copy/ }).count());
     await ann.page.keyboard.press('Escape');
-    await bob.page.getByRole('switch', { name: 'Protect messages' }).uncheck();
-    await ann.page.getByText('Protected: messages cannot be forwarded from here').waitFor({ state: 'detached' });
+    await bob.page.getByRole('switch', { name: 'Restrict forwarding' }).uncheck();
+    await ann.page.getByText('Forwarding is restricted in this chat').waitFor({ state: 'detached' });
     await ann.chooses('Forward', 'a secret');
   },
 );
@@ -61,7 +61,7 @@ browserTest('a hidden chat is in no list and no search, and opens from the setti
   await ann.row('Bob').waitFor({ state: 'detached' });
   await bob.says(talk, 'a surprise');
   await ann.page.getByRole('searchbox', { name: 'Search chats' }).fill('o');
-  await ann.page.getByText('Nothing found').waitFor();
+  await ann.page.getByText('No results').waitFor();
   await ann.page.getByRole('link', { name: 'Settings' }).click();
   await ann.page.getByRole('link', { name: 'Privacy' }).click();
   await ann.page.getByRole('button', { name: 'Hidden chats' }).click();
@@ -71,13 +71,13 @@ browserTest('a hidden chat is in no list and no search, and opens from the setti
 
 browserTest('a chat says that its messages delete themselves', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
-  const line = ann.page.getByText('New messages delete themselves after 7 days');
+  const line = ann.page.getByText('New messages disappear after 7 days');
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });
   await line.waitFor();
   await ann.page.reload();
   await line.waitFor();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
-  await ann.page.getByText('delete themselves').waitFor({ state: 'detached' });
+  await ann.page.getByText('messages disappear').waitFor({ state: 'detached' });
 });
 
 browserTest('a timer that was set behind a block is shown after the unblock', async (fixture) => {
@@ -92,7 +92,7 @@ browserTest('a timer that was set behind a block is shown after the unblock', as
   await ann.page.getByRole('button', { name: 'Unblock' }).waitFor();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 7 * 86_400 });
   await ann.page.getByRole('button', { name: 'Unblock' }).click();
-  await ann.page.getByText('New messages delete themselves after 7 days').waitFor();
+  await ann.page.getByText('New messages disappear after 7 days').waitFor();
 });
 
 browserTest('messages delete themselves on a device without a network, too', async (fixture) => {
@@ -164,7 +164,7 @@ browserTest('a menu offers only what the server allows', async (fixture) => {
     await page.getByRole('menuitem').first().waitFor();
     const all = await page.getByRole('menuitem').allInnerTexts();
     await page.keyboard.press('Escape');
-    return all.filter((name) => /^(Edit|Delete for everyone|Delete all messages)$/.test(name));
+    return all.filter((name) => /^(Edit|Delete for everyone|Clear history)$/.test(name));
   };
   const about = (page, text) =>
     offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
@@ -208,7 +208,7 @@ browserTest('a menu offers only what the server allows', async (fixture) => {
 browserTest('what was written under a timer is not sent without it, unless its author says so', async (fixture) => {
   const { ann, bob, talk } = await fixture.chat();
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
-  await ann.page.getByText('New messages delete themselves').waitFor();
+  await ann.page.getByText('New messages disappear').waitFor();
   await ann.writes('This one goes');
   await until(1, async () => (await bob.dialog(talk)).state.unread);
   await ann.goesOffline();
@@ -216,7 +216,7 @@ browserTest('what was written under a timer is not sent without it, unless its a
   await ann.writes('My PIN is 1234');
   ann.link.restore();
   await ann.page.getByText('would stay longer').waitFor();
-  await ann.page.getByText('New messages delete themselves').waitFor({ state: 'detached' });
+  await ann.page.getByText('New messages disappear').waitFor({ state: 'detached' });
   await fixture.screenshot(ann, 'timer-changed');
   await ann.chooses('Try again', 'My PIN is 1234');
   await until(2, async () => (await bob.dialog(talk)).state.unread);
@@ -226,7 +226,7 @@ browserTest(
   'a timer is remembered without a network, and one that ends while somebody writes is noticed',
   async (fixture) => {
     const { ann, bob, talk } = await fixture.chat();
-    const banner = ann.page.getByText('New messages delete themselves');
+    const banner = ann.page.getByText('New messages disappear');
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 86400 });
     await until(true, async () => (await ann.storedData()).includes('86400'));
     await ann.context.routeWebSocket(/websocket/, (socket) => {
@@ -237,7 +237,7 @@ browserTest(
     await ann.page.reload();
     await banner.waitFor();
     await ann.writes('This one goes');
-    await ann.log.getByText('deletes itself').waitFor({ state: 'attached' });
+    await ann.log.getByText('disappearing message').waitFor({ state: 'attached' });
     await ann.field.fill('My PIN is 1234');
     await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
     await banner.waitFor({ state: 'detached' });
@@ -256,10 +256,10 @@ browserTest('a group says when somebody reads along whom one has blocked', async
   const conversation_id = await fixture.group('Book club', ann);
   await ann.opens('Book club');
   await eve.call('Groups.Join', { conversation_id });
-  await ann.page.getByText('Blocked by you, but in this group: Eve').waitFor();
+  await ann.page.getByText('This group includes people you blocked: Eve').waitFor();
   await fixture.screenshot(ann, 'blocked-member');
   await eve.call('Groups.Leave', { conversation_id });
-  await ann.page.getByText('Blocked by you').waitFor({ state: 'detached' });
+  await ann.page.getByText('people you blocked').waitFor({ state: 'detached' });
 });
 
 browserTest('the switch for read receipts follows another device', async (fixture) => {

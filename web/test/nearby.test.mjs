@@ -156,7 +156,7 @@ browserTest(
     await goes(berlin.home);
     await goes(berlin.work);
     await ann.page.reload();
-    await ann.page.getByRole('link', { name: 'you are shown' }).waitFor();
+    await ann.page.getByRole('link', { name: 'you’re visible' }).waitFor();
     await goes(berlin.park);
     await goes(berlin.park);
     assert.deepEqual(ann.asked('Nearby.Move'), [{ cell: cellOf(berlin.work) }, { cell: cellOf(berlin.park) }]);
@@ -188,10 +188,10 @@ browserTest(
     await ann.page.evaluate(() => {
       location.hash = '#/settings/storage';
     }); // Neither this deletes it, nor that there is no consent yet.
-    await ann.presses('Delete');
+    await ann.presses('Clear');
     await Promise.all([
       ann.page.waitForEvent('load'),
-      ann.page.locator('dialog').getByRole('button', { name: 'Delete' }).click(),
+      ann.page.locator('dialog').getByRole('button', { name: 'Clear' }).click(),
     ]);
     await ann.page.evaluate(() => {
       location.hash = '#/nearby';
@@ -315,7 +315,7 @@ browserTest(
     await ann.presses('Be visible for 3 hours');
     await ann.finds('Reconnect and try again.');
     ann.link.restore();
-    await ann.page.getByText('Offline.').first().waitFor({ state: 'detached' });
+    await ann.page.getByText('You’re offline.').first().waitFor({ state: 'detached' });
     await ann.presses('Change duration');
     await ann.page.getByRole('menuitem', { name: 'Be visible for 1 hour' }).click();
     await ann.finds('never on a map');
@@ -436,7 +436,7 @@ browserTest(
     await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
     await bob.presses('Join');
     await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
-    const warning = 'This group is on the map: strangers can find it and join';
+    const warning = 'This group is on the map. Anyone can find and join it';
     await bob.finds(warning);
     assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
     await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);

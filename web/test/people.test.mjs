@@ -42,7 +42,7 @@ browserTest(
     await ann.page.getByRole('region', { name: 'Never allow' }).getByRole('button', { name: 'Add people' }).click();
     await ann.page.getByRole('checkbox', { name: 'Bob' }).check({ force: true });
     await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
-    await ann.page.getByRole('button', { name: 'Without Bob' }).waitFor();
+    await ann.page.getByRole('button', { name: 'Remove Bob' }).waitFor();
     await ann.page.getByRole('button', { name: 'Done' }).click();
     await ann.page.getByRole('button', { name: 'Last seen 1 exception' }).waitFor();
     await seen.getByRole('button', { name: 'Someone else' }).click();
@@ -64,7 +64,7 @@ browserTest('who is invited to a group by a stranger finds it among the requests
   await invite('Film club');
   const choir = await invite('Choir');
   await bob.chats.getByRole('button', { name: 'Requests 2' }).click();
-  await bob.row('Choir').getByText('Ann invites you').waitFor();
+  await bob.row('Choir').getByText('Ann invited you').waitFor();
   await bob.row('Film club').click();
   await bob.page.getByRole('button', { name: 'Join' }).click();
   await bob.sees('hello from Film club');
@@ -408,7 +408,7 @@ browserTest('one of two people deletes all messages: they are gone for both, and
   await bob.writes('c-2');
   await ann.sees('c-2');
   await ann.page.getByRole('button', { name: 'More' }).click();
-  await ann.page.getByRole('menuitem', { name: 'Delete all messages' }).click();
+  await ann.page.getByRole('menuitem', { name: 'Clear history' }).click();
   const sheet = ann.page.getByRole('dialog', { name: 'Delete all messages with Bob?' });
   await sheet.getByText('for both of you').waitFor();
   await sheet.getByRole('button', { name: 'Delete' }).click();

@@ -30,10 +30,10 @@ browserTest('a username belongs to who was first', async (fixture) => {
   const name = `taken_${Date.now()}`;
   for (const p of [ann, bob]) await p.page.getByRole('link', { name: /your profile/ }).click();
   await ann.page.getByRole('textbox', { name: 'Username' }).fill(name);
-  await ann.page.getByRole('button', { name: 'Take it' }).click();
+  await ann.page.getByRole('button', { name: 'Save' }).click();
   await until({ user_id: ann.id }, () => bob.call('Profiles.Find', { username: name }).catch(() => undefined));
   await bob.page.getByRole('textbox', { name: 'Username' }).fill(name.toUpperCase());
-  await bob.page.getByText('Somebody else has it').waitFor();
+  await bob.page.getByText('Username is taken').waitFor();
 });
 
 browserTest('who is signed out from another device signs in again, and is where they were', async (fixture) => {
@@ -100,12 +100,12 @@ browserTest('a forged sign-in link signs nobody out', async (fixture) => {
   };
   ann.page = await ann.context.newPage();
   await ann.page.goto(forged(ann.signInLink()));
-  await ann.page.getByRole('alert').getByText('This link does not work').waitFor();
+  await ann.page.getByRole('alert').getByText('This link isn’t valid').waitFor();
   await stays();
   ann.page = await ann.context.newPage();
   await ann.page.goto(forged(`${ann.link.url}/#token=${bob.token}`));
   await ann.page.getByRole('button', { name: 'Switch account' }).click();
-  await ann.page.getByRole('alert').getByText('This link does not work').waitFor();
+  await ann.page.getByRole('alert').getByText('This link isn’t valid').waitFor();
   await stays();
 });
 
@@ -138,7 +138,7 @@ browserTest('the keys do what their list says', async (fixture) => {
   await ann.page.getByRole('dialog').waitFor({ state: 'detached' });
   await ann.sees('I am Cat');
   await keyboard.press('Escape');
-  await ann.page.getByRole('heading', { name: 'Choose a chat' }).waitFor();
+  await ann.page.getByRole('heading', { name: 'Select a chat' }).waitFor();
 });
 
 browserTest('who deletes their account is gone for everybody at once, and from their own screen', async (fixture) => {

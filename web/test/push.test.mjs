@@ -36,7 +36,7 @@ browserTest(
   'notifications show only what is allowed, outlast a new address, and end with signing out',
   async (fixture) => {
     const { ann, bob, talk, pushes } = await notified(fixture);
-    await ann.page.getByRole('radio', { name: 'Only the sender' }).check();
+    await ann.page.getByRole('radio', { name: 'Name only' }).check();
     await ann.page.getByRole('switch', { name: 'Channels' }).uncheck();
     const chosen = async () => {
       const { preview, muted_types } = (await ann.call('Push.Get')).settings;
@@ -66,13 +66,13 @@ browserTest(
 browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
   const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.
   await toSettings(ann);
-  await ann.page.getByText('Your browser blocks notifications').waitFor();
+  await ann.page.getByText('Notifications are blocked').waitFor();
   assert.ok(await here(ann).isDisabled());
   await ann.context.addInitScript(() => {
     delete globalThis.PushManager;
   });
   await ann.page.reload();
-  await ann.page.getByText('This browser cannot show notifications').waitFor();
+  await ann.page.getByText('Notifications aren’t available in this browser').waitFor();
 });
 
 /** notified lets Ann turn notifications on. */

@@ -25,7 +25,7 @@ async function checked(fixture, name) {
 }
 
 async function about(p, who, action) {
-  await button(p.page, `What to do with ${who}`).click();
+  await button(p.page, `Options for ${who}`).click();
   await p.page.getByRole('menuitem', { name: action }).click();
 }
 
@@ -40,17 +40,17 @@ browserTest(
     await button(ann.page, 'New role').click();
     await sheet(ann).getByRole('textbox').fill('Steward');
     for (const [right, to] of [
-      ['Restrict people', 'Allowed'],
-      ['Send pictures', 'Allowed'],
+      ['Restrict members', 'Allowed'],
+      ['Send photos', 'Allowed'],
       ['Send files', 'Denied'],
     ])
       await sheet(ann).getByRole('combobox', { name: right }).selectOption({ label: to });
     assert.match(
       await sheet(ann).getByRole('status').innerText(),
-      /^A member with it gains: Restrict people\s+A member with it loses: Send files$/,
+      /^Members with this role gain: Restrict members\s+Members with this role lose: Send files$/,
     );
     await looked(fixture, ann, 'role');
-    await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'As usual' });
+    await sheet(ann).getByRole('combobox', { name: 'Send files' }).selectOption({ label: 'Default' });
     await button(sheet(ann), 'Save').click();
     await ann.page.getByRole('button', { name: /^Steward/ }).waitFor();
     await looked(fixture, ann, 'roles');
@@ -64,16 +64,16 @@ browserTest(
     await ann.page.getByRole('button', { name: /Bob.*Steward.*Tenor/ }).waitFor();
 
     await about(bob, 'Cat', 'Restrict'); // Without a reload.
-    assert.equal(await button(bob.page, 'What to do with Ann').count(), 0);
+    assert.equal(await button(bob.page, 'Options for Ann').count(), 0);
     await button(sheet(bob), 'Restrict').click();
-    await cat.page.getByText(/^A moderator has restricted you: you cannot write here until /).waitFor();
+    await cat.page.getByText(/^A moderator restricted you from sending messages until /).waitFor();
     await fixture.screenshot(cat, 'muted');
     await fixture.screenshot(bob, 'members');
 
     await about(ann, 'Cat', 'Restrict');
     await sheet(ann).getByRole('switch', { name: 'Mute completely' }).uncheck();
     await looked(fixture, ann, 'restrict');
-    await button(sheet(ann), 'Lift the restriction').click();
+    await button(sheet(ann), 'Remove restriction').click();
     await cat.writes('buy this');
     await until(true, async () =>
       JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
@@ -87,17 +87,17 @@ browserTest(
     await until(false, async () =>
       JSON.stringify(await ann.call('Messages.History', { conversation_id: group })).includes('buy this'),
     );
-    await cat.page.getByText(/^The ban ends: /).waitFor();
+    await cat.page.getByText(/^Your ban ends: /).waitFor();
 
     await ann.call('Groups.Change', { conversation_id: group, name: 'Evening choir' });
-    await button(ann.page, 'Log').click();
-    for (const line of ['Ann removed Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
+    await button(ann.page, 'Admin log').click();
+    for (const line of ['Ann banned Cat', 'Bob restricted Cat', 'Ann gave Bob the role “Steward”'])
       await ann.page.getByText(line).waitFor();
-    await ann.page.getByText('Ann removed Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
+    await ann.page.getByText('Ann banned Cat').evaluate((line) => line.scrollIntoView({ block: 'center' }));
     await looked(fixture, ann, 'log');
     await ann.page.getByRole('combobox', { name: 'Show' }).selectOption({ label: 'Joining and leaving' });
     await ann.page.getByText('Cat joined').waitFor();
-    await until(0, () => ann.page.getByText('Ann removed Cat').count());
+    await until(0, () => ann.page.getByText('Ann banned Cat').count());
   },
 );
 
@@ -106,11 +106,11 @@ browserTest('roles: an admin whom nobody has asked gives that up', async (fixtur
   const group = await fixture.group('Choir', ann, bob);
   await Promise.all([details(ann, group), details(bob, group)]);
   await about(ann, 'Bob', /admin/i);
-  await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).click();
-  await bob.page.getByRole('menuitem', { name: 'Give up my roles' }).click();
+  await bob.page.getByRole('button', { name: /^Options for (Bob|You)/ }).click();
+  await bob.page.getByRole('menuitem', { name: 'Remove my roles' }).click();
   await looked(fixture, bob, 'resign');
-  await button(sheet(bob), 'Give up my roles').click();
-  await bob.page.getByRole('button', { name: /^What to do with (Bob|You)/ }).waitFor({ state: 'detached' });
+  await button(sheet(bob), 'Remove my roles').click();
+  await bob.page.getByRole('button', { name: /^Options for (Bob|You)/ }).waitFor({ state: 'detached' });
 });
 
 browserTest('roles: a link that needs approval leads to a request, and ends when it is revoked', async (fixture) => {
@@ -135,15 +135,15 @@ browserTest('roles: a link that needs approval leads to a request, and ends when
       location.hash = to;
     }, hash);
   await follow();
-  await bob.page.getByRole('textbox', { name: 'A few words' }).fill('I sing bass');
+  await bob.page.getByRole('textbox', { name: 'Note for moderators' }).fill('I sing bass');
   await looked(fixture, bob, 'asking');
-  await button(bob.page, 'Ask to join').click();
-  await button(bob.page, 'Withdraw the request').waitFor();
+  await button(bob.page, 'Request to join').click();
+  await button(bob.page, 'Cancel request').waitFor();
 
   await ann.page.getByRole('button', { name: /^Requests ?1$/ }).click();
   await ann.page.getByText('I sing bass').waitFor();
   await looked(fixture, ann, 'requests');
-  await button(ann.page, 'Let in Bob').click();
+  await button(ann.page, 'Approve Bob').click();
   await bob.field.waitFor();
 
   await bob.page.evaluate(() => {
@@ -158,5 +158,5 @@ browserTest('roles: a link that needs approval leads to a request, and ends when
   await bob.row('Choir').waitFor({ state: 'detached' });
   await bob.page.reload();
   await follow();
-  await bob.page.getByRole('heading', { name: 'This link does not work' }).waitFor();
+  await bob.page.getByRole('heading', { name: 'This link isn’t valid' }).waitFor();
 });

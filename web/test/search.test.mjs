@@ -24,9 +24,9 @@ browserTest(
 
     await bob.call('Messages.Revoke', { conversation_id: talk, seq: first });
     await ann.search.focus();
-    await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('week'); // A time alone is not enough.
-    await ann.page.getByText('Write a word, or choose an author').waitFor();
-    await ann.chats.getByRole('combobox', { name: 'When' }).selectOption('');
+    await ann.chats.getByRole('combobox', { name: 'Date' }).selectOption('week'); // A time alone is not enough.
+    await ann.page.getByText('Enter a keyword, or filter by sender').waitFor();
+    await ann.chats.getByRole('combobox', { name: 'Date' }).selectOption('');
     await ann.search.fill('lighthouse');
     await until(['Which of the lighthouses?', 'Another lighthouse by mistake', 'The key is under the lighthouse'], () =>
       hits(ann),
@@ -48,10 +48,10 @@ browserTest(
     await until(['明天早上在码头见面'], () => hits(ann));
     assert.deepEqual(await ann.chats.getByRole('mark').allInnerTexts(), ['码头']);
     await ann.search.fill('lihgthouse');
-    await ann.page.getByText('No message has exactly these words').waitFor();
+    await ann.page.getByText('No exact matches').waitFor();
     assert.deepEqual(await hits(ann), ['The key is under the lighthouse']);
     await ann.goesOffline();
-    await ann.page.getByText('only the names of your chats are searched').waitFor();
+    await ann.page.getByText('only search chat names').waitFor();
   },
 );
 
@@ -86,7 +86,7 @@ browserTest(
 
     await ann.search.fill('cano');
     await ann.row('Canoe Club').click();
-    await ann.page.getByRole('button', { name: 'Search these posts' }).click();
+    await ann.page.getByRole('button', { name: 'Search posts' }).click();
     await ann.search.fill('kayak');
     await until(['A kayak for sale'], () => hits(ann));
     await ann.search.fill('spraydeck');
@@ -96,18 +96,18 @@ browserTest(
     await ann.page.getByRole('textbox', { name: /comment/i }).waitFor();
     await ann.page.getByRole('link', { name: 'Members' }).click();
     await ann.page.getByRole('button', { name: /^Ann/ }).waitFor();
-    await ann.page.getByRole('searchbox', { name: 'Find by name' }).fill('bo');
+    await ann.page.getByRole('searchbox', { name: 'Search members' }).fill('bo');
     await ann.page.getByRole('button', { name: /^Ann/ }).waitFor({ state: 'detached' });
     await ann.page.getByRole('button', { name: /^Bob/ }).waitFor();
 
     await ann.page.getByRole('link', { name: 'Chats' }).first().click();
     await ann.search.fill('');
-    await ann.chats.getByRole('combobox', { name: 'Where' }).selectOption({ label: 'Everywhere' });
-    await ann.page.getByRole('button', { name: 'Do not suggest Bob' }).click();
+    await ann.chats.getByRole('combobox', { name: 'Chat' }).selectOption({ label: 'All chats' });
+    await ann.page.getByRole('button', { name: 'Don’t suggest Bob' }).click();
     await until(undefined, async () => (await ann.call('Search.Frequent')).people);
     await ann.page.getByRole('link', { name: 'Settings' }).click();
     await ann.page.getByRole('link', { name: 'Privacy' }).click();
-    await ann.page.getByRole('switch', { name: 'Suggest people' }).click();
+    await ann.page.getByRole('switch', { name: 'Suggest frequent contacts' }).click();
     await until(true, async () => (await ann.call('Search.Frequent')).off);
   },
 );
@@ -133,7 +133,9 @@ browserTest(
       const server = socket.connectToServer();
       socket.onMessage((sent) => {
         if (/Search\.Names.*walkabout/.test(sent) && refusals++ < 2)
-          return socket.send(JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: 'too many' } }));
+          return socket.send(
+            JSON.stringify({ id: JSON.parse(sent).id, error: { code: 111, message: '{"code":"exhausted"}' } }),
+          );
         if (sent.includes('Search.Messages') && ++searches) setTimeout(() => server.send(sent), 300);
         else server.send(sent);
       });

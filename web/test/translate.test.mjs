@@ -120,8 +120,8 @@ browserTest(
       content: { voice: { media: await upload(bob, sampleAudio(4)), duration_ms: 4000 } },
     });
     await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
-    await ann.page.getByRole('menuitem', { name: 'Show as text' }).click();
-    const sheet = ann.page.getByRole('dialog', { name: 'Turn voice into text' });
+    await ann.page.getByRole('menuitem', { name: 'Transcribe' }).click();
+    const sheet = ann.page.getByRole('dialog', { name: 'Transcribe voice messages' });
     await sheet.getByText('Ears Ltd, Ireland').waitFor();
     await fixture.screenshot(ann, 'transcript-consent');
     await button(sheet, 'Agree').click();

@@ -22,7 +22,7 @@ const opens = (person, text) =>
     .getByRole('link', { name: /^\d+ comments?$/ })
     .click();
 const visits = (person, part) =>
-  person.page.getByRole('navigation', { name: 'What to show' }).getByRole('link', { name: part }).click();
+  person.page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name: part }).click();
 
 /** chooses does something with a post or a comment, by its menu. */
 async function chooses(person, what, action) {
@@ -80,7 +80,7 @@ browserTest(
     await gives(ann, button(ann, 'Add cover'), photos[3]);
     await sheet(ann).getByLabel('Name').fill('Harbour Paddlers');
     await sheet(ann)
-      .getByRole('textbox', { name: 'What it is about' })
+      .getByRole('textbox', { name: 'Description' })
       .fill('We paddle on Sundays, in all weathers. Beginners can borrow a boat.');
     await sheet(ann).getByLabel('Tags').fill('Kayak, sea, sundays');
     await sheet(ann)
@@ -129,7 +129,7 @@ browserTest(
     await visits(ann, 'Members');
     await button(ann, /^Requests/).click();
     await ann.page.getByText('Like a fish').waitFor();
-    for (const p of [bob, cat]) await button(ann, `Let in ${p.name}`).click();
+    for (const p of [bob, cat]) await button(ann, `Approve ${p.name}`).click();
     await button(ann, 'Members').click();
     await button(cat, 'Joined').waitFor();
     await fixture.screenshot(ann, 'tribes-members');
@@ -170,7 +170,7 @@ browserTest(
     await fits(cat);
 
     await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
-    await bob.page.getByText('A moderator has restricted you').waitFor();
+    await bob.page.getByText('A moderator restricted your permissions').waitFor();
     await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
     const report = ann.page.getByRole('article', { name: 'Report about Bob' });
     await report.getByText('This is the third time').waitFor();
@@ -192,7 +192,7 @@ browserTest(
     await bob.page.getByText('Rule 2: be kind').waitFor();
     await fixture.screenshot(bob, 'tribes-activity');
     await visits(ann, 'Members');
-    await button(ann, 'What to do with Cat').click();
+    await button(ann, 'Options for Cat').click();
     await ann.page.getByRole('menuitem', { name: 'Report' }).click();
     await sheet(ann).getByRole('radio', { name: 'Spam' }).check();
     await button(ann, 'Report').click();

@@ -36,7 +36,7 @@ describe('Whisper', () => {
       await ann.page.evaluate((only) => {
         MediaRecorder.isTypeSupported = (type) => type.startsWith(only);
       }, format);
-      await ann.page.getByRole('button', { name: 'Record your voice' }).click();
+      await ann.page.getByRole('button', { name: 'Record voice message' }).click();
       // The file loops, so ten seconds contain the whole sentence wherever the recording starts.
       await ann.page
         .getByRole('timer')
@@ -48,7 +48,7 @@ describe('Whisper', () => {
         .getByRole('group', { name: 'Voice message' })
         .getByText(/0:\d\d/)
         .click({ button: 'right' });
-      await bob.page.getByRole('menuitem', { name: 'Show as text' }).click();
+      await bob.page.getByRole('menuitem', { name: 'Transcribe' }).click();
       const [response] = await Promise.all([
         bob.page.waitForResponse('**/Translations.Transcribe', { timeout: transcriptionTimeout }),
         bob.page.getByRole('button', { name: 'Agree', exact: true }).click(),

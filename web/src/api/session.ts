@@ -1,5 +1,5 @@
-// Who is signed in on this page. A tab keeps its person: three tabs can be three people. A new
-// tab begins with whoever signed in last.
+// Stores the signed-in session. Sessions are per tab, so tabs can use different accounts. A new tab starts
+// with the most recent session.
 
 const place = 'kith-token';
 
@@ -10,7 +10,10 @@ export interface Session {
   device: string;
 }
 
-/** consumeSignInLink takes the token of a sign-in link out of the address, so that it is in no history, and returns whose it is. */
+/**
+ * consumeSignInLink returns the session for the sign-in token in the URL. It removes the token from the
+ * URL to keep it out of the browser history.
+ */
 export function consumeSignInLink(back = ''): Session | undefined {
   const token = new URLSearchParams(location.hash.slice(1)).get('token');
   if (!token) return undefined;
@@ -18,13 +21,16 @@ export function consumeSignInLink(back = ''): Session | undefined {
   return within(token);
 }
 
-/** replacesSession says whether a session would take the place of another one, and not only renew it. */
+/** replacesSession reports whether `next` has a different user, tenant or device than the current session. */
 export function replacesSession(next: Session): boolean {
   const now = session();
   return Boolean(now && (now.user !== next.user || now.tenant !== next.tenant || now.device !== next.device));
 }
 
-/** adoptSession keeps the token of a link, and says whether it has. Anybody can make one up, so it replaces another only if the server accepts it. */
+/**
+ * adoptSession saves the token from a sign-in link and reports whether it did. Links can be forged, so the
+ * server must validate the token before it replaces an existing one.
+ */
 export async function adoptSession({ token }: Session): Promise<boolean> {
   const accepted =
     !(session() ?? lastSession()) ||
@@ -42,10 +48,10 @@ export async function adoptSession({ token }: Session): Promise<boolean> {
   return accepted;
 }
 
-/** session is who is signed in. Whether their token still counts is for the server to say: without a network they read what is kept. */
+/** session returns the current session. It does not check expiry, so cached chats stay readable offline. */
 export const session = () => read(stored());
 
-/** lastSession is the one with which a new tab begins. */
+/** lastSession returns the session that a new tab would start with. */
 function lastSession() {
   try {
     return read(localStorage.getItem(place) ?? '');
@@ -54,17 +60,23 @@ function lastSession() {
   }
 }
 
-/** saveSession signs somebody in with a token, or with a link that has one. Without a token it returns nothing. */
+/**
+ * saveSession saves the session for a token or sign-in link. It returns undefined if `text` contains no
+ * token.
+ */
 export function saveSession(text: string): Session | undefined {
   const next = within(text);
   if (next) put(next.token);
   return next;
 }
 
-/** signOuts tells the other tabs who has signed out, because without a network the server cannot. */
+/** signOuts broadcasts sign-outs to other tabs, which the server cannot notify while offline. */
 export const signOuts = new BroadcastChannel('kith-signed-out');
 
-/** markOf is the key that says that somebody is signed in. Without it, a tab that was away at their sign-out has no session. */
+/**
+ * markOf returns the storage key that marks a user as signed in. Sign-out deletes the key, which also ends
+ * the session in tabs that missed the broadcast.
+ */
 function markOf(token: string | null) {
   const who = read(token ?? '');
   return `${place} ${who?.tenant} ${who?.user}`;
@@ -77,13 +89,13 @@ export function clearSession() {
     sessionStorage.removeItem(place);
     localStorage.removeItem(mark);
     if (markOf(localStorage.getItem(place)) === mark) localStorage.removeItem(place);
-    if (localStorage.getItem(place)) sessionStorage.setItem(place, 'nobody'); // Or this tab would go on as the person of another one.
+    if (localStorage.getItem(place)) sessionStorage.setItem(place, 'nobody'); // Don't fall back to another tab's account.
   } catch {
-    /* There was none. */
+    /* Storage is blocked, so there is nothing to clear. */
   }
 }
 
-/** memory is for browsers that refuse storage: there a sign-in lasts as long as the page. */
+/** In-memory copy of the token, for browsers that block storage. */
 let memory = '';
 
 function put(token: string) {
@@ -93,7 +105,7 @@ function put(token: string) {
     localStorage.setItem(place, token);
     localStorage.setItem(markOf(token), '1');
   } catch {
-    /* See memory. */
+    /* Storage is blocked; rely on the in-memory copy. */
   }
 }
 
@@ -110,7 +122,7 @@ function stored(): string {
   }
 }
 
-/** within reads the token at the end of a text. */
+/** within parses the JWT at the end of `text`. */
 const within = (text: string) => read(/[\w-]+\.[\w-]+\.[\w-]+$/.exec(text.trim())?.[0] ?? '');
 
 interface Claims {
@@ -119,7 +131,7 @@ interface Claims {
   device?: string;
 }
 
-/** read reads what a token says. Whether it is genuine is for the server to decide. */
+/** read decodes a JWT's claims without verifying its signature. */
 function read(token: string): Session | undefined {
   try {
     const text = atob(token.split('.')[1]!.replaceAll('-', '+').replaceAll('_', '/'));
@@ -134,6 +146,6 @@ function read(token: string): Session | undefined {
   }
 }
 
-/** randomId returns 128 bits. It also works on pages without TLS, where browsers have no randomUUID. */
+/** randomId returns 128 random bits in hex. Unlike crypto.randomUUID, it also works on plain HTTP. */
 export const randomId = () =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');

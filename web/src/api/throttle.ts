@@ -1,14 +1,17 @@
-// Others decide how many events come, and all devices of a person share one limit of requests. So what
-// an event makes the page ask waits while the page has asked a lot.
+// Client-side rate limiting for queries triggered by events. Without it, other users could generate enough
+// events to exhaust the request limit that all of this user's devices share.
 
-/** In ms: what one question costs, how much may be spent at once, the longest wait, and that after the server has said that it was too much. */
+/**
+ * Token bucket parameters in ms: cost per request, burst capacity, maximum wait, and the wait after a rate
+ * limit error.
+ */
 const [cost, burst, longest, rest] = [250, 15_000, 3000, 6000];
 
 let paidAt = 0;
 let timer: ReturnType<typeof setTimeout> | undefined;
 const waiting = new Map<unknown, () => unknown>();
 
-/** countRequest counts a question. */
+/** countRequest charges one request to the token bucket. */
 export function countRequest() {
   const now = performance.now();
   if (paidAt < now + burst + longest) paidAt = Math.max(paidAt, now) + cost;
@@ -18,7 +21,10 @@ export function backOff() {
   paidAt = performance.now() + burst + rest;
 }
 
-/** throttled asks now, or in its turn. Of those that wait with the same key, only the last is asked. Others must not be able to make up keys. */
+/**
+ * throttled runs `ask` as soon as the rate limit allows. Queued calls with the same key are coalesced into
+ * the latest. To keep the queue bounded, never use keys that other users control.
+ */
 export function throttled(ask: () => unknown, key: unknown = ask) {
   waiting.set(key, ask);
   if (!timer) next();

@@ -1,4 +1,4 @@
-// The chat with one person, which may not be there yet.
+// Finds or creates direct chats.
 
 import { effect } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
@@ -11,17 +11,20 @@ import { scheduleSync } from '../store/sync.ts';
 export const directWith = (user: string): Dialog | undefined =>
   [...dialogs.value.values()].find((d) => d.peer === user);
 
-/** The open chat: whoever shares a group may write to more of its people. */
+/** here returns the open chat's ID. A shared group can grant permission to message its members. */
 const here = () => (route.value.at === 'chat' ? route.value.conversation : undefined);
 
-/** openDirect leads to the chat with somebody, as soon as it is in the list. via is a group in which they are, too. */
+/**
+ * openDirect navigates to the direct chat with a user, creating it if needed. `via` is a group shared with
+ * that user.
+ */
 export async function openDirect(user: string, via = here()) {
   const there = directWith(user);
   if (there) return navigate(toChat(there.conversation_id!));
   await openSoon(call('Directs.Open', { user_id: user, conversation_id: via }));
 }
 
-/** openSoon leads to a chat that the server has just opened, as soon as it is in the list. */
+/** openSoon navigates to a newly created chat once it appears in the chat list. */
 export async function openSoon(reply: Promise<{ conversation_id?: number }>) {
   try {
     const { conversation_id = 0 } = await reply;

@@ -1,4 +1,4 @@
-// The list of chats: the pinned ones, then by their last message.
+// The chat list. Pinned chats come first; the rest are sorted by latest message.
 
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -22,12 +22,15 @@ import { hasAll, wordsOf } from '../i18n/search.ts';
 import { chatMenu } from './menu.ts';
 import { typingIn } from './typing.ts';
 
-/** whose is the person whose direct or page it is. */
+/** whose returns the peer of a direct chat or the owner of a page. */
 export const whose = (d: Dialog) => d.peer || d.info?.page_of;
 
 export const titleOf = (d: Dialog) => (whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed);
 
-/** authorOf is who has written a message: the app, a person, or the channel if it is not signed. Who has deleted their account has no id any more. */
+/**
+ * authorOf returns the name to show as a message's author. Without an author ID, it returns the channel's
+ * title for posts and "Deleted account" otherwise.
+ */
 export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { system?: boolean } }) =>
   body.system ? t.system : by || !hasPosts(d) ? nameOf(person(by)) : titleOf(d);
 
@@ -48,7 +51,7 @@ export function Chats() {
     archive: archived.value.length,
     requests: requests.value.length + invitations.value.length,
   };
-  const place = sizes[chosen.value] ? chosen.value : 'chats'; // The last one may just have been accepted.
+  const place = sizes[chosen.value] ? chosen.value : 'chats'; // Leave a folder when it becomes empty.
   const shown = showsResults.value
     ? named()
     : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
@@ -139,13 +142,16 @@ export function Chats() {
   );
 }
 
-/** named are the chats whose names have the words that are sought. This needs no server. */
+/** named returns the chats whose titles match the search text. It works offline. */
 function named(): Dialog[] {
   const words = wordsOf(searchText.value);
   return filtered.value ? [] : [...chats.value, ...archived.value].filter((d) => hasAll(titleOf(d), words));
 }
 
-/** SearchField is where one searches. Enter opens the first chat with that name, or else leads to the results. */
+/**
+ * SearchField is the search box. Enter opens the first matching chat, or focuses the results if no chat
+ * matches.
+ */
 function SearchField({ first }: { first?: Dialog }) {
   useEffect(() => {
     if (!showsResults.value && document.activeElement?.id !== 'search') endSearch();
@@ -192,7 +198,7 @@ function SearchField({ first }: { first?: Dialog }) {
   );
 }
 
-/** begin asks with whom the person wants to talk. */
+/** begin opens the "New chat" sheet. */
 const begin = async () => openSheet((await import('../groups/new.tsx')).NewChat);
 
 function EmptyList({ some }: { some: boolean }) {
@@ -213,7 +219,7 @@ function EmptyList({ some }: { some: boolean }) {
 }
 
 function Row({ dialog: d }: { dialog: Dialog }) {
-  const here = useComputed(() => route.value.at === 'chat' && route.value.conversation === d.conversation_id).value; // Only two rows are drawn again when another chat is opened.
+  const here = useComputed(() => route.value.at === 'chat' && route.value.conversation === d.conversation_id).value; // Computed, so that switching chats rerenders only two rows.
   const { unread = 0, mentions = 0 } = d.state ?? {};
   const quiet = isMuted(d);
   const last = d.state?.last as Message | undefined;
@@ -274,18 +280,24 @@ function Row({ dialog: d }: { dialog: Dialog }) {
   );
 }
 
-/** readThrough is how far somebody else has read. In a group the others do not tell, but who writes has read what was before. */
+/**
+ * readThrough returns the highest seq that another member has read. Groups do not broadcast read markers,
+ * so it assumes that a sender has read all earlier messages.
+ */
 export const readThrough = (d: Dialog) =>
   d.peer
     ? (d.state?.peer_read ?? 0)
     : (log(d.conversation_id!).value.rows.findLast((r) => isMessage(r) && r.by !== me.value && !r.body.system)?.seq ??
         1) - 1;
 
-/** wasRead says whether somebody else has read a message. It is undefined if that is nobody's business: for other people's messages and in channels. */
+/**
+ * wasRead reports whether another member has read a message. It returns undefined for incoming messages
+ * and posts, which show no read status.
+ */
 export const wasRead = (d: Dialog, message: Message, through?: number) =>
   message.by !== me.value || hasPosts(d) ? undefined : message.seq <= (through ?? readThrough(d));
 
-/** Ticks say how far a message of one's own has come. */
+/** Ticks shows whether an outgoing message is sent or read. */
 export function Ticks({ read }: { read?: boolean }) {
   if (read === undefined) return null;
   return (
@@ -296,10 +308,10 @@ export function Ticks({ read }: { read?: boolean }) {
   );
 }
 
-/** PreviewLine is the second line: who is typing, what was begun, or what was said last. */
+/** PreviewLine is the second line of a chat row: the typing indicator, the draft or the last message. */
 function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message; here: boolean }) {
   const typing = typingIn(d.conversation_id!);
-  const draft = !here && d.settings?.draft?.text; // In the open chat it is where one writes.
+  const draft = !here && d.settings?.draft?.text; // The open chat shows its draft in the composer.
   const sending = pending('Messages.Send', d.conversation_id!).at(-1);
   const by =
     last?.by === me.value ? t.you : last?.by && !d.peer && !hasPosts(d) ? nameOf(person(last.by)).split(' ')[0] : '';

@@ -1,4 +1,4 @@
-// What can be done with a chat without opening it.
+// The context menu of a chat list row.
 
 import { openMissed } from '../catchup/entry.ts';
 import { isAssistant, isMuted, type Dialog } from '../store/dialog.ts';
@@ -11,7 +11,7 @@ import { isRequested, isTranslatable, loadTranslationView } from '../translate/s
 
 type Settings = NonNullable<Dialog['settings']>;
 
-/** set shows at once how a chat is to be shown from now on, and takes it back if the server refuses. */
+/** set updates a chat setting optimistically, and rolls it back if the server rejects the change. */
 function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], told: Promise<unknown>) {
   const show = (now?: Settings[K]) =>
     updateDialog(d.conversation_id!, (old) => ({ ...old, settings: { ...old.settings, [key]: now } }));
@@ -19,7 +19,7 @@ function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], to
   told.catch(() => show(d.settings?.[key]));
 }
 
-/** forever is in the year 3000. */
+/** forever is January 1, 3000, in Unix ms. It mutes a chat indefinitely. */
 export const forever = 32_503_680_000_000;
 
 export const mute = (d: Dialog, until: number) =>

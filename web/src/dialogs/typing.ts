@@ -1,4 +1,4 @@
-// Who is writing something now. A sign of it holds for six seconds, unless a message comes before.
+// Typing indicators. Each expires after 6 seconds, or when the user's message arrives.
 
 import { signal } from '@preact/signals';
 import { me } from '../store/state.ts';
@@ -7,7 +7,7 @@ import { onEvent } from '../store/sync.ts';
 const holds = 6000;
 const typing = signal<ReadonlyMap<number, ReadonlyMap<string, number>>>(new Map());
 
-/** typingIn returns who is writing in a conversation. */
+/** typingIn returns the IDs of the users typing in a conversation. */
 export const typingIn = (conversation: number) => [...(typing.value.get(conversation)?.keys() ?? [])];
 
 onEvent((event) => {

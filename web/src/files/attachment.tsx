@@ -1,4 +1,4 @@
-// What fills the room of a message's files.
+// Renders a message's attachments inside the space reserved by frame.tsx.
 
 import { uploading } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout } from './content.ts';

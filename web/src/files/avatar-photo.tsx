@@ -1,6 +1,5 @@
-// A photo that somebody has uploaded as their image. Until it is there, and if it cannot be
-// fetched, their initials are seen. That of a stranger is not loaded before the person accepts them, nor that
-// of somebody who is blocked.
+// Uploaded profile photos. Initials are shown until the photo loads. Photos of blocked users and of
+// strangers with a pending request are not loaded.
 
 import { computed } from '@preact/signals';
 import { commonGroups } from '../groups/acquaintances.ts';
@@ -9,13 +8,13 @@ import { route } from '../route.ts';
 import { dialogs, person } from '../store/state.ts';
 import { useFile } from './fetch.ts';
 
-/** sides say how the person takes part in their direct chats, by the other one. */
+/** The current user's side (such as ASKED or CLOSED) in each direct chat, keyed by peer ID. */
 const sides = computed(() => new Map([...dialogs.value.values()].map((d) => [d.peer, d.side])));
 
-/** shown are the photos that were on the screen during this visit. A later request does not take them away. */
+/** Photos displayed since the page loaded. They stay visible even if their owner then sends a request. */
 const shown = new Set<string>();
 
-/** unaccepted says whether somebody is blocked, or has made a request and is a stranger otherwise. */
+/** unaccepted reports whether a user is blocked or is a stranger with a pending request. */
 function unaccepted(user: string, file: string): boolean {
   const { blocked, friend, contact_name } = person(user);
   if (blocked) return true;
@@ -24,7 +23,7 @@ function unaccepted(user: string, file: string): boolean {
 }
 
 export function AvatarPhoto({ user, file }: { user: string; file: string }) {
-  const at = route.peek(); // Who shares a group with them may see an image that strangers do not.
+  const at = route.peek(); // The open chat may be a shared group that grants access to the photo.
   const { url } = useFile(
     unaccepted(user, file)
       ? undefined

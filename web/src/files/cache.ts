@@ -1,12 +1,12 @@
-// The files that were fetched, in memory only: nothing of them is left when the page is closed.
+// LRU cache of downloaded files. It is memory-only, so no files remain after the page closes.
 
 import type { FilePlace } from '../api/types.gen.ts';
 
-/** The sizes of an image, from the smallest; '' is the file itself. */
+/** Image sizes, smallest first. The empty string means the original. */
 export const sizes = ['small', 'medium', ''] as const;
 export type Size = (typeof sizes)[number];
 
-/** An Entry is not dropped for room while it has users. */
+/** Entry is a cached file. `users` is a reference count; LRU eviction skips entries in use. */
 export interface Entry {
   url: string;
   place: FilePlace;
@@ -14,14 +14,17 @@ export interface Entry {
   users: number;
 }
 
-/** Enough for some hundred images of a chat, and little beside the 80 MB that the page may take. */
+/** Cache limits: enough for a few hundred images, and below the page's 80 MB memory budget. */
 export const maxBytes = { bytes: 48e6, entries: 600 };
 
-const entries = new Map<string, Entry>(); // The one that was used last is last.
+const entries = new Map<string, Entry>(); // Least recently used first.
 const keyOf = (p: FilePlace, size: Size) =>
   `${p.ref} ${p.seq ? `${p.conversation_id} ${p.seq}` : (p.user_id ?? '')} ${size}`;
 
-/** find returns a file in a size, or in a larger one. What the person has just uploaded moves to the first place that shows it. */
+/**
+ * find returns a cached file of at least the given size. A newly uploaded file is cached by ref alone, and
+ * is rekeyed to the first place that requests it.
+ */
 export function find(place: FilePlace, size: Size): Entry | undefined {
   const own = keyOf({ ref: place.ref }, '');
   for (const key of [...sizes.slice(sizes.indexOf(size)).map((s) => keyOf(place, s)), own]) {

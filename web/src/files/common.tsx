@@ -1,4 +1,4 @@
-// What the screens with files share.
+// Helpers and components shared by the file screens.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
@@ -11,21 +11,21 @@ import './files.css';
 import { blobsOf, cancel, progress } from './send.ts';
 import { strings } from './strings.ts';
 
-/** formatPlayTime says how long something plays: 0:07, 1:02:03. */
+/** formatPlayTime formats a duration as "0:07" or "1:02:03". */
 export function formatPlayTime(ms = 0): string {
   const s = Math.round(ms / 1000);
   const two = (n: number) => String(Math.floor(n) % 60).padStart(2, '0');
   return s < 3600 ? `${Math.floor(s / 60)}:${two(s)}` : `${Math.floor(s / 3600)}:${two(s / 60)}:${two(s)}`;
 }
 
-/** decodeBase64 returns the bytes of a field, which the server writes in base64. */
+/** decodeBase64 decodes a bytes field of an API response. */
 export const decodeBase64 = (field = '') => Uint8Array.from(atob(field), (c) => c.charCodeAt(0));
 
-/** useBlur returns the address of what is shown until an image is there. */
+/** useBlur converts a ThumbHash to the data URL of a blurred placeholder image. */
 export const useBlur = (hash?: string) =>
   useMemo(() => (hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined), [hash]);
 
-/** useObjectUrl returns an address for bytes that are here. */
+/** useObjectUrl returns an object URL for a blob and revokes it on cleanup. */
 export function useObjectUrl(blob?: Blob): string | undefined {
   const url = useMemo(() => blob && URL.createObjectURL(blob), [blob]);
   useEffect(
@@ -37,7 +37,7 @@ export function useObjectUrl(blob?: Blob): string | undefined {
   return url;
 }
 
-/** useOutboxUrl returns an address for a file that is in the outbox. */
+/** useOutboxUrl returns an object URL for a file in the outbox. */
 export function useOutboxUrl(sending: OutboxItem | undefined, ref?: string): string | undefined {
   const blobs = useSignal<Blob[] | undefined>(undefined);
   useEffect(() => {
@@ -49,7 +49,7 @@ export function useOutboxUrl(sending: OutboxItem | undefined, ref?: string): str
   return useObjectUrl(blobs.value?.[sending?.parts?.findIndex((p) => p.as === ref) ?? -1]);
 }
 
-/** uploadProgress says how far an upload has come: as a part of one, and in words. */
+/** uploadProgress returns an upload's progress as a fraction from 0 to 1 and as a label. */
 export function uploadProgress({ id, parts = [] }: OutboxItem) {
   const sum = (some: typeof parts) => some.reduce((n, p) => n + p.bytes, 0);
   const { bytes: sent = sum(parts.filter((p) => p.done)), waits } = progress.value[id] ?? { waits: true };
@@ -59,7 +59,7 @@ export function uploadProgress({ id, parts = [] }: OutboxItem) {
   };
 }
 
-/** ProgressRing shows how far an upload has come, around the button that cancels it. */
+/** ProgressRing shows upload progress around a cancel button. */
 export function ProgressRing({ sending }: { sending: OutboxItem }) {
   const percent = Math.round(uploadProgress(sending).part * 100);
   return (
@@ -92,7 +92,7 @@ export const FileErrorLabel = ({ trouble }: { trouble: FileError }) => (
 
 let playing: HTMLMediaElement | undefined;
 
-/** pauseOthers pauses whatever else plays. */
+/** pauseOthers pauses any other audio or video, so that only one plays at a time. */
 export function pauseOthers(media?: HTMLMediaElement) {
   if (playing !== media) playing?.pause();
   playing = media;

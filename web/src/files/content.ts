@@ -1,8 +1,8 @@
-// What a message with files says, and how much room it takes. This is part of the first load.
+// Content accessors and layout for messages with attachments. Part of the initial bundle.
 
 import type { AlbumItem, Content } from '../api/types.gen.ts';
 
-/** itemsOf returns the images and videos that everybody in the conversation sees. */
+/** itemsOf returns a message's images and videos, excluding view-once photos. */
 export const itemsOf = (c: Content = {}): AlbumItem[] =>
   (c.album ?? c.post)?.items ?? (c.video ? [{ video: c.video }] : c.image && !c.image.once ? [{ image: c.image }] : []);
 
@@ -15,7 +15,7 @@ const captioned = ['image', 'video', 'album', 'file'] as const;
 export const captionOf = (c: Content = {}) =>
   (c.image ?? c.video ?? c.album ?? c.file)?.caption ?? c.post?.text?.text ?? '';
 
-/** takesCaption says whether a message that was sent can get another caption. */
+/** takesCaption reports whether a sent message's caption can be edited. */
 export const takesCaption = (c: Content = {}) => captioned.some((kind) => c[kind]) && !c.image?.once;
 
 export function withCaption(c: Content, caption: string): Content {
@@ -23,22 +23,28 @@ export function withCaption(c: Content, caption: string): Content {
   return kind ? { [kind]: { ...c[kind], caption } } : c;
 }
 
-/** Images take at most this room, in px. The least width leaves room for the time, or for a caption. */
+/**
+ * Size limits for media, in px. The minimum widths leave space for the timestamp (`least`) or a caption
+ * (`withWords`).
+ */
 const room = { width: 420, height: 380, least: 140, withWords: 260 };
 
-/** rowsOf says how many items stand in each row, by their number. */
+/** rowsOf[n] lists the number of items in each row of an album of n items. */
 const rowsOf = [[], [1], [2], [1, 2], [2, 2], [2, 3], [3, 3], [2, 2, 3], [2, 3, 3], [3, 3, 3], [3, 3, 4]];
 
 const within = (least: number, n: number, most: number) => Math.max(least, Math.min(n, most));
 
-/** A Layout has rows of equal width. Each ratio is a width divided by a height. */
+/** Layout is a grid of equally wide rows. Ratios are width divided by height. */
 export interface Layout {
   width: number;
   ratio: number;
   rows: { ratio: number; cells: { index: number; ratio: number }[] }[];
 }
 
-/** layout crops what is very long or very high. Senders choose the sizes of videos, so nothing about them is trusted. */
+/**
+ * layout arranges media in rows and crops extreme aspect ratios. Video dimensions come from the sender and
+ * are untrusted.
+ */
 export function layout(items: AlbumItem[], words: boolean): Layout {
   const sizes = items.map((item) => item.image ?? item.video ?? {});
   const [least, most] = items.length > 1 ? [0.7, 1.8] : [0.55, 3];
@@ -49,7 +55,7 @@ export function layout(items: AlbumItem[], words: boolean): Layout {
       ratio: width && height ? within(least, width / height, most) : 1.5,
     }));
     next += n;
-    const leastRatio = items.length > 1 ? Math.max(1.5, 0.8 * all.length) : 0; // So an album is not much higher than wide.
+    const leastRatio = items.length > 1 ? Math.max(1.5, 0.8 * all.length) : 0; // Keeps albums from getting too tall.
     return {
       cells,
       ratio: Math.max(

@@ -1,4 +1,4 @@
-// The person chooses the part of a photo that becomes their image. Only that part leaves the device.
+// Profile photo cropper. Only the cropped area is uploaded.
 
 import { useSignal } from '@preact/signals';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -9,7 +9,7 @@ import { useObjectUrl } from './common.tsx';
 import { enqueueWithFiles } from './send.ts';
 import { strings } from './strings.ts';
 
-/** The side of what is uploaded, in px. */
+/** Width and height of the uploaded photo, in px. */
 const side = 640;
 
 export async function cropAvatar(file: File) {
@@ -26,7 +26,7 @@ export async function cropAvatar(file: File) {
 
 function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
   const src = useObjectUrl(file);
-  const now = useSignal({ zoom: 1, x: 0, y: 0 }); // All lengths are in sides of the square; x and y lead from its middle to the photo's.
+  const now = useSignal({ zoom: 1, x: 0, y: 0 }); // x and y are the photo's offset from center, as fractions of the crop size.
   const least = Math.min(image.naturalWidth, image.naturalHeight);
   const sizeAt = (zoom: number) => [(image.naturalWidth / least) * zoom, (image.naturalHeight / least) * zoom] as const;
   const move = (dx: number, dy: number, zoom = now.value.zoom) => {

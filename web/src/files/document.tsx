@@ -1,4 +1,4 @@
-// Files that take one line: documents, and images that open once.
+// Attachments shown as a single row: documents and view-once photos.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
@@ -24,7 +24,10 @@ interface FileRowProps {
   act?: () => void;
 }
 
-/** Name cuts a long name in its middle: the end says what kind of file it is. Marks that could turn that end around are left out. */
+/**
+ * Name truncates a long file name but keeps its extension visible. It strips bidi control characters,
+ * which could disguise the extension.
+ */
 export function Name({ name }: { name: string }) {
   const [, start, end] = /^(.*?)(\.\w{1,8})?$/s.exec(name.replace(/\p{Bidi_Control}/gu, ''))!;
   return (
@@ -102,14 +105,17 @@ export function Document({
   );
 }
 
-/** ViewOnceImage looks the same to its sender before and after: otherwise it would be a read receipt that nobody can turn off. */
+/**
+ * ViewOnceImage renders a view-once photo. The sender cannot see whether it was opened, because that would
+ * be a read receipt with no opt-out.
+ */
 export function ViewOnceImage({ conversation: conversation_id, message, sending }: AttachmentProps) {
   const seq = message?.by === me.value ? undefined : message?.seq;
   const place = { conversation_id, seq };
   const end = expiryOf(place);
   const recalled = useSignal(false);
   const asked = useSignal(false);
-  const request_id = useMemo(randomId, []); // A reply that was lost must not cost the only look.
+  const request_id = useMemo(randomId, []); // Retries reuse the ID, so a lost reply doesn't use up the view.
   useEffect(() => {
     if (seq)
       void loadExpiries(place).then(() => {
@@ -136,7 +142,7 @@ export function ViewOnceImage({ conversation: conversation_id, message, sending 
       if (expiryOf(place) === undefined) {
         asked.value = true;
         const { seconds = 0 } = await call('Files.Open', { ...place, request_id });
-        saveExpiry(place, Date.now() + seconds * 1000); // Until it has been shown, they can try again.
+        saveExpiry(place, Date.now() + seconds * 1000); // Allow retries until the photo has been displayed.
       }
       if (expiryOf(place)) viewOnce(conversation_id, message!);
     } catch (no) {

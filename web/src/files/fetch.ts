@@ -1,4 +1,4 @@
-// How files come from the server: with the token, or by a link for players and downloads.
+// Downloads files, using the access token or, for players and browser downloads, a signed URL.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
@@ -9,7 +9,7 @@ import type { FilePlace } from '../api/types.gen.ts';
 import { onEvent } from '../store/sync.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
-/** FileError is why a file is not there. */
+/** FileError is the reason that a file cannot be shown. */
 export type FileError = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
 
 const troubles: Record<string, FileError> = {
@@ -20,13 +20,16 @@ const troubles: Record<string, FileError> = {
 };
 export const toFileError = (error: unknown): FileError => troubles[(error as ApiError).code] ?? 'failed';
 
-/** isFinal says that asking again does not help. */
+/** isFinal reports whether an error is permanent. */
 export const isFinal = (trouble?: FileError) => trouble === 'deleted' || trouble === 'refused' || trouble === 'foreign';
 
-/** retryDelay is how long to wait after so many failures, in ms. */
+/** retryDelay returns the exponential backoff delay in ms. */
 export const retryDelay = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
 
-/** onFileGone tells of files that the person may not see any more, until the returned function is called. */
+/**
+ * onFileGone calls `tell` whenever the user loses access to files, passing a predicate that matches them.
+ * It returns a function that unsubscribes.
+ */
 export const onFileGone = (tell: (gone: (place: FilePlace) => boolean) => void) =>
   onEvent((event) => {
     const among = (conversation: number | undefined, is: (seq: number) => unknown) =>
@@ -39,7 +42,7 @@ export const onFileGone = (tell: (gone: (place: FilePlace) => boolean) => void) 
   });
 onFileGone(evict);
 
-/** ask keeps the browser's own cache out of it: signing out could not empty that. */
+/** ask requests a file. It bypasses the browser's HTTP cache, which cannot be cleared on sign-out. */
 async function ask(
   method: 'GET' | 'HEAD',
   { ref, ...place }: FilePlace,
@@ -60,10 +63,13 @@ async function ask(
   return answer.status === 401 && canRefreshToken() ? get(await freshToken()) : answer;
 }
 
-/** An answer to HEAD has no body, so only its status says that a file is gone. */
+/** Permanent errors by HTTP status, for HEAD responses, which have no body. */
 const finalCodes: Record<number, string> = { 403: 'denied', 404: 'not_found', 410: 'expired' };
 
-/** requireThere throws an ApiError if the server no longer gives a file. Without an answer, what is here stays. */
+/**
+ * requireThere throws an ApiError if the server no longer serves a file. It ignores network errors, so
+ * cached files stay visible offline.
+ */
 async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
   const code = await ask('HEAD', place, size, signal).then(
     ({ status }) => finalCodes[status],
@@ -72,7 +78,7 @@ async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
   if (code) throw new ApiError(code, '');
 }
 
-/** fetchFile throws an ApiError if the server says no. */
+/** fetchFile downloads a file. It throws an ApiError if the server rejects the request. */
 export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
   const answer = await ask('GET', place, size, signal);
   if (!answer.ok) throw new ApiError(((await answer.json()) as { code: string }).code, '');
@@ -81,26 +87,29 @@ export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSign
 
 let renewing: Promise<string> | undefined;
 
-/** freshToken renews the token once for all transfers that have found it expired. */
+/** freshToken refreshes the access token. Concurrent transfers share one refresh. */
 export const freshToken = () =>
   (renewing ??= refreshToken().finally(() => {
     renewing = undefined;
   }));
 
-/** signedUrl returns an address that needs no token. */
+/** signedUrl returns a file URL that works without an access token. */
 export const signedUrl = async (file: FilePlace) => (await httpCall('Files.Link', { file })).path!;
 
-/** download has the browser save a file, however large. The name is for one that has none. */
+/** download saves a file through the browser's download manager. `name` is the fallback file name. */
 export async function download(file: FilePlace, name = '') {
   Object.assign(document.createElement('a'), { href: `${await signedUrl(file)}&download`, download: name }).click();
 }
 
-/** useFile fetches a file while a size is given. It tries again by itself as long as that can help. Nobody is told when a message's file is deleted, so it asks about one from the cache. */
+/**
+ * useFile fetches a file when `size` is set, and retries transient errors. It revalidates cached
+ * attachments, because the server sends no event when a file is deleted.
+ */
 export function useFile(place: FilePlace | undefined, size: Size | undefined) {
   const key = JSON.stringify(place);
   const got = useSignal<{ key: string; entry?: Entry; trouble?: FileError } | undefined>(undefined);
   const tries = useSignal(0);
-  const first = useMemo(() => place && find(place, 'small'), [key]); // Any size is better than none.
+  const first = useMemo(() => place && find(place, 'small'), [key]); // Show any cached size while loading.
   const { entry = first, trouble } = got.value?.key === key ? (got.value ?? {}) : {};
   useEffect(() => {
     if (!place?.ref || size === undefined || isFinal(trouble)) return;

@@ -1,5 +1,5 @@
-// The room of a message's files. It is part of the first load, so that no text moves when what
-// fills it has been loaded.
+// Reserves space for a message's attachments. It is in the initial bundle, so that the layout does not
+// shift when the attachment code loads.
 
 import type { Content } from '../api/types.gen.ts';
 import { Lazy } from '../ui/lazy.tsx';
@@ -8,7 +8,7 @@ import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { captionOf, itemsOf, layout } from './content.ts';
 
-/** frameOf returns the class and the style of the bubble. */
+/** frameOf returns the CSS class and style for a bubble with attachments. */
 export function frameOf(content: Content) {
   const items = itemsOf(content);
   if (!items.length) return { kind: 'filed' };
@@ -16,7 +16,7 @@ export function frameOf(content: Content) {
   return { kind: 'media', style: { '--width': `${width}px`, '--ratio': ratio } };
 }
 
-/** AttachmentProps is a message that the server has, or one that is on its way. */
+/** AttachmentProps describes either a sent message (`message`) or a pending one (`sending`). */
 export interface AttachmentProps {
   content: Content;
   conversation: number;

@@ -1,4 +1,4 @@
-// What the browser can find out about a file before it is sent.
+// Detects a file's kind, dimensions, duration and poster frame before it is sent.
 
 export interface PickedFile {
   file: File;
@@ -16,9 +16,9 @@ const videoTypes = /^video\/(mp4|webm|quicktime)$/;
 export const looksLikeMedia = (file: File) =>
   /^(image|video)\//.test(file.type) || /\.(hei[cf]|hif|avif|jxl|dng|mkv)$/i.test(file.name);
 
-/** A file that the browser has not understood after so many ms is a document. */
+/** Files that the browser cannot decode within this time, in ms, are sent as documents. */
 const decodeTimeout = 10_000;
-/** The longer side of a poster, in px: that of the server's larger thumbnail. */
+/** Maximum width or height of a video poster, in px. Matches the server's medium thumbnail. */
 const posterSide = 1280;
 
 export async function inspectFile(file: File): Promise<PickedFile> {
@@ -60,9 +60,9 @@ async function inspectVideo(src: string): Promise<Partial<PickedFile> | undefine
     await happens(video, 'loadedmetadata');
     const { videoWidth: width, videoHeight: height } = video;
     if (!width) return undefined;
-    if (video.duration === Infinity) await seek(1e9); // What browsers record does not say how long it is.
+    if (video.duration === Infinity) await seek(1e9); // Browser recordings lack a duration until we seek to the end.
     const seconds = Number.isFinite(video.duration) ? video.duration : 0;
-    await seek(Math.min(1, seconds / 4)); // Many videos begin with black.
+    await seek(Math.min(1, seconds / 4)); // Many videos start with a black frame.
     const scale = Math.min(1, posterSide / Math.max(width, height));
     const poster = await toJpeg(width * scale, height * scale, (pen) =>
       pen.drawImage(video, 0, 0, width * scale, height * scale),
@@ -74,7 +74,7 @@ async function inspectVideo(src: string): Promise<Partial<PickedFile> | undefine
   }
 }
 
-/** toJpeg returns a JPEG. What is left transparent is white. */
+/** toJpeg calls `draw` on a white canvas and encodes the result as a JPEG. */
 export function toJpeg(
   width: number,
   height: number,
@@ -87,10 +87,10 @@ export function toJpeg(
   return new Promise((resolve) => canvas.toBlob((blob) => resolve(blob ?? undefined), 'image/jpeg', 0.85));
 }
 
-/** An album has at most so many items. */
+/** Maximum number of items in an album. */
 const albumItems = 10;
 
-/** splitIntoAlbums divides items evenly, so that eleven do not leave one alone. */
+/** splitIntoAlbums splits items into albums of similar size: 11 items become 6 and 5, not 10 and 1. */
 export function splitIntoAlbums<T>(items: readonly T[]): T[][] {
   const n = Math.ceil(items.length / albumItems);
   const edge = (i: number) => Math.ceil((i * items.length) / n);

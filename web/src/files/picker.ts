@@ -1,5 +1,5 @@
-// The ways in which the person offers files: chosen, pasted or dropped. This is part of the first
-// load, because browsers open their file picker only at once after a click.
+// File input by picker, paste or drag and drop. It is in the initial bundle because browsers open the file
+// picker only in direct response to a click.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -19,9 +19,12 @@ const offer = async (d: Dialog, files: File[], documents = false) =>
 export const pickFiles = (d: Dialog, documents: boolean) =>
   openFilePicker(documents ? '' : 'image/*,video/*', true, (files) => void offer(d, files, documents));
 
-/** useFileDrop takes the files that are pasted or dropped anywhere on the page. It says whether some are being dragged over it. */
+/**
+ * useFileDrop accepts files pasted or dropped anywhere on the page. It returns true while files are being
+ * dragged over the page.
+ */
 export function useFileDrop(d: Dialog, takes = true): boolean {
-  const depth = useSignal(0); // Each element that they pass says that they come and go.
+  const depth = useSignal(0); // A counter, because each nested element fires dragenter and dragleave.
   useEffect(() => {
     const stop = new AbortController();
     const on = (type: 'dragenter' | 'dragleave' | 'dragover' | 'drop' | 'paste', act: (files: File[]) => void) =>
@@ -30,7 +33,7 @@ export function useFileDrop(d: Dialog, takes = true): boolean {
         (e) => {
           const data = 'clipboardData' in e ? e.clipboardData : e.dataTransfer;
           const has = (kind: string) => data?.types.includes(kind);
-          if (!has('Files') || (type === 'paste' && has('text/html') && has('text/plain'))) return; // Office programs add an image of the text.
+          if (!has('Files') || (type === 'paste' && has('text/html') && has('text/plain'))) return; // Office apps attach an image to copied text.
           e.preventDefault();
           if (!document.querySelector('dialog[open] .form:not(.offered), dialog.viewer')) act([...data!.files]);
         },

@@ -1,4 +1,4 @@
-// Records a voice message. It lies over the field in which the person writes.
+// Voice message recorder, shown on top of the composer.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -13,9 +13,12 @@ import { sendVoice } from './send.ts';
 import { resampled } from './waveform.ts';
 import { strings } from './strings.ts';
 
-/** The loudness is measured every so many ms. So many of the last are on the screen, and so many go with the message. */
+/** Waveform settings: the sampling interval in ms, the number of samples displayed, and the number sent. */
 const [pace, shown, sent] = [60, 120, 100];
-/** What is shorter was a double click. After the longest the microphone is closed, for it was probably forgotten. Both in ms. */
+/**
+ * Recording length limits in ms. Shorter clips are discarded as accidental double clicks. Recording stops
+ * at the maximum, in case it was left running.
+ */
 const [shortest, longest] = [400, 30 * 60_000];
 
 interface AudioClip {
@@ -42,14 +45,14 @@ async function record(heard: (levels: number[], ms: number) => void): Promise<Ac
   ];
   const timer = setInterval(() => {
     ear.getFloatTimeDomainData(samples);
-    levels.push((samples.reduce((sum, s) => sum + s * s, 0) / samples.length) ** 0.25); // The root of the mean level is near to what is heard.
+    levels.push((samples.reduce((sum, s) => sum + s * s, 0) / samples.length) ** 0.25); // The square root of RMS approximates perceived loudness.
     heard(levels, performance.now() - began);
     if (performance.now() - began > longest) recorder.stop();
   }, pace);
   recorder.ondataavailable = (e) => pieces.push(e.data);
   const stopped = new Promise<AudioClip>((resolve) => {
     recorder.onstop = () => {
-      // Also when the microphone is unplugged.
+      // This also fires when the microphone is unplugged.
       clearInterval(timer);
       for (const track of stream.getTracks()) track.stop();
       void context.close();
@@ -77,7 +80,7 @@ const send = (conversation: number, { sound, ms, levels }: AudioClip) =>
     btoa(String.fromCharCode(...resampled(levels, sent).map((l) => Math.round(l * 255)))),
   );
 
-/** askAbout asks what becomes of a recording that the person has left without sending or discarding it. */
+/** askAbout asks whether to send or discard a recording after the user navigates away from it. */
 function askAbout(conversation: number, recorded: AudioClip) {
   const d = dialog(conversation);
   if (!d) return;

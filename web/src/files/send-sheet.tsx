@@ -1,4 +1,4 @@
-// Shows the files that the person has offered, and asks how they are to be sent.
+// The sheet that previews selected files and offers send options.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -16,16 +16,19 @@ import { formatPlayTime, useObjectUrl } from './common.tsx';
 import { sendFiles } from './send.ts';
 import { strings } from './strings.ts';
 
-/** So many files are taken at a time: each has a preview. Servers take captions of this length unless they are told otherwise. */
+/**
+ * The file count is limited because each file gets a preview. The caption length matches the server's
+ * default limit.
+ */
 const [mostFiles, longestCaption] = [50, 1024];
 
-/** offered is what the open sheet has. Those that are still being examined have no kind yet. */
+/** The files in the open sheet. `kind` is undefined until a file has been inspected. */
 const offered = signal<readonly (PickedFile | { file: File; kind?: undefined })[]>([]);
 const leftOut = signal(false);
-/** largest is the server's limit, when it has said it. */
+/** The server's maximum file size in bytes, or Infinity until it is known. */
 const largest = signal(Infinity);
 
-/** openSendSheet opens the sheet, or adds to the one that is open. */
+/** openSendSheet adds files to the send sheet, opening it if needed. */
 export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean) {
   if (!document.querySelector('.offered')) {
     offered.value = [];
@@ -35,7 +38,7 @@ export async function openSendSheet(dialog: Dialog, files: File[], documents: bo
         largest.value = r.max_file_bytes || Infinity;
       },
       () => {},
-    ); // Otherwise the upload finds out.
+    ); // If this fails, the server still rejects oversized uploads.
   }
   const taken = files.slice(0, mostFiles - offered.value.length);
   leftOut.value = taken.length < files.length;
@@ -52,7 +55,7 @@ const unfit = (file: File) =>
 function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: boolean }) {
   const conversation = d.conversation_id!;
   const draft = draftIn(conversation).text ?? '';
-  const drafted = draft.length <= longestCaption; // What was begun becomes the caption.
+  const drafted = draft.length <= longestCaption; // Use the draft as the caption if it fits.
   const [caption, documents, once, asked] = [
     useSignal(drafted ? draft : ''),
     useSignal(asDocuments),
@@ -69,14 +72,14 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   const mayBeOriginal = all.some(
     (f) => !tiles.includes(f) && (looksLikeMedia(f.file) || f.file.type.startsWith('audio/')),
   );
-  const notOnce = once.value && !mayOnce; // Only the person takes that wish back.
+  const notOnce = once.value && !mayOnce; // Block sending instead of silently turning off view once.
   useEffect(() => {
     if (!offered.value.length) closeSheet();
     if (!asked.value || all.some((f) => !f.kind)) return;
     asked.value = false;
     if (!all.length || notOnce) return;
     closeSheet();
-    if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // After the sheet has given the focus back.
+    if (matchMedia('(pointer: fine)').matches) setTimeout(() => document.getElementById('write')?.focus()); // Runs after the sheet restores focus.
     if (drafted) setDraft(conversation, { text: '', entities: [] });
     sendFiles(conversation, all as PickedFile[], {
       caption: caption.value.trim(),
@@ -84,7 +87,7 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
       original: mayBeOriginal && original.value,
       once: once.value,
     });
-  }, [asked.value, offered.value]); // Who sends before all files are examined waits for that.
+  }, [asked.value, offered.value]); // Sending waits until all files have been inspected.
   useEffect(
     () => () => {
       if (!document.querySelector('.offered')) offered.value = [];

@@ -1,4 +1,4 @@
-// Puts files into the outbox, and takes them out again.
+// Queues files in the outbox and cancels queued uploads.
 
 import { signal } from '@preact/signals';
 import type { Method, Request } from '../api/socket.ts';
@@ -15,7 +15,7 @@ import { captionOf, itemsOf, withCaption } from './content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
 import { strings } from './strings.ts';
 
-/** progress says how many bytes of something in the outbox have left, by its id. Other tabs hear it, too. */
+/** progress holds the uploaded byte count by outbox item ID. It is shared across tabs. */
 export const progress = signal<Readonly<Record<string, { bytes?: number; waits?: boolean } | undefined>>>({});
 const tabs = new BroadcastChannel('kith-progress');
 const note = ([id, now]: [string, (typeof progress.value)[string]]) => {
@@ -32,13 +32,13 @@ export const reportProgress = (...news: Parameters<typeof note>[0]) => {
   tabs.postMessage(news);
 };
 
-/** here are the bytes of what was sent from this page, for a browser that has no room to store them. */
+/** In-memory copies of the files queued by this tab, in case browser storage is full. */
 const here = new Map<string, Blob[]>();
 outbox.subscribe((all) => {
   for (const id of here.keys()) if (!all.some((s) => s.id === id)) here.delete(id);
 });
 
-/** blobsOf returns the bytes of each part of something in the outbox. */
+/** blobsOf returns the blobs of an outbox item, indexed by part. */
 export const blobsOf = async (id: string) => here.get(id) ?? storedBlobs(id);
 const storedBlobs = async (id: string) => (await load<Blob[]>(`blobs:${id}`)).get(`blobs:${id}`);
 
@@ -58,10 +58,10 @@ export async function saveConverted({ id, parts }: OutboxItem, i: number, copy: 
   await save(`blobs:${id}`, blobs);
 }
 
-/** AddFile notes a file that a request needs, and returns what the request calls it. */
+/** AddFile registers a file for upload and returns a placeholder ref to use in the request. */
 export type AddFile = (blob: Blob, name: string, mode?: PendingFile['mode']) => { ref: string; bytes: number };
 
-/** enqueueWithFiles is post for a request with files. */
+/** enqueueWithFiles queues a request that is sent after its files have been uploaded. */
 export function enqueueWithFiles<M extends Method>(
   method: M,
   make: (add: AddFile) => Omit<Request<M>, 'request_id'>,
@@ -97,7 +97,7 @@ function send(conversation_id: number, contents: ((add: AddFile) => Content)[], 
   }
 }
 
-/** takeReply returns the message that the person was about to answer. What is sent now is the answer. */
+/** takeReply removes the reply target from the draft and returns it. */
 function takeReply(conversation: number): Reply {
   const seq = draftIn(conversation).reply_seq;
   setDraft(conversation, { reply_seq: undefined });
@@ -122,7 +122,10 @@ export function asItem({ file, kind, width, height, duration_ms, poster }: Picke
   };
 }
 
-/** sendFiles sends images and videos in albums, then the documents. The first message has the caption. */
+/**
+ * sendFiles sends images and videos as albums, followed by the documents. The caption goes on the first
+ * message.
+ */
 export function sendFiles(
   conversation: number,
   files: readonly PickedFile[],
@@ -155,7 +158,7 @@ export function sendVoice(conversation: number, sound: Blob, duration_ms: number
   );
 }
 
-/** confirmOriginals offers to resend refused files as documents with all their metadata. */
+/** confirmOriginals offers to resend rejected files as documents with all their metadata. */
 export const confirmOriginals = (sending: OutboxItem<'Messages.Send'>) =>
   confirm(t.sendOriginal, strings.originalHint, t.send, () => void sendOriginals(sending));
 
@@ -166,7 +169,7 @@ async function sendOriginals({
 }: OutboxItem<'Messages.Send'>) {
   const blobs = await blobsOf(id);
   if (!blobs) return;
-  const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Without the posters.
+  const refs = itemsOf(content).map((item) => (item.image ?? item.video)?.media?.ref); // Excludes video posters.
   send(
     conversation_id!,
     parts.flatMap((p, i) =>
@@ -178,11 +181,11 @@ async function sendOriginals({
   await cancel(id);
 }
 
-/** cancel gives up a message, and frees the space that its files take on the server. */
+/** cancel discards a pending message and deletes its uploaded files from the server. */
 export async function cancel(id: string) {
-  const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may be further.
+  const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`); // Another tab may have uploaded more.
   const { parts = [], refused } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
-  if (!refused && parts.every((p) => p.done)) return; // It is too late: the message may be there.
+  if (!refused && parts.every((p) => p.done)) return; // Too late: the message may already be sent.
   discard(id);
   for (const { ref } of parts) if (ref) void enqueue('Files.Delete', { ref });
 }

@@ -1,4 +1,4 @@
-// All files that were sent in a conversation, the latest first.
+// Lists the files shared in a conversation, newest first.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// The images and videos of a conversation, one after the other.
+// Pages through a conversation's images and videos for the viewer.
 
 import { call } from '../api/socket.ts';
 import type { AlbumItem } from '../api/types.gen.ts';
@@ -22,7 +22,7 @@ async function page(conversation_id: number, before: number) {
   return { slides: ((reply.events as Message[]) ?? []).toReversed().flatMap(slidesOf), before: reply.before ?? 0 };
 }
 
-/** earlier returns some that come just before a message; none: there are none. */
+/** earlier returns the nearest slides before `seq`, or an empty array if there are none. */
 export async function earlier(conversation: number, seq: number): Promise<Slide[]> {
   for (let before = seq; before; ) {
     const found = await page(conversation, before);
@@ -32,7 +32,10 @@ export async function earlier(conversation: number, seq: number): Promise<Slide[
   return [];
 }
 
-/** later returns some that come just after it. The server pages only backwards, so it looks ever further ahead. */
+/**
+ * later returns the nearest slides after `seq`. The server only pages backward, so it scans progressively
+ * larger ranges.
+ */
 export async function later(conversation: number, seq: number): Promise<Slide[]> {
   for (let span = 64; ; span *= 4) {
     const all = seq + span > (dialog(conversation)?.state?.last?.seq ?? 0);

@@ -1,4 +1,4 @@
-// The strings of the screens with files. They are loaded with these screens, in the language of the page.
+// Lazy-loaded strings for the file screens, in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import type { Strings } from './i18n/en.ts';

@@ -1,5 +1,5 @@
-// Uploads the files that the outbox waits for. Each upload is begun with a request id and noted in the
-// outbox, so a later visit and another tab go on with the same one.
+// Uploads the files of outbox items using tus. Upload state is saved in the outbox, so an upload can
+// resume after a reload or in another tab.
 
 import { effect } from '@preact/signals';
 import { Upload, type DetailedError } from 'tus-js-client';
@@ -14,21 +14,25 @@ import { freshToken, retryDelay } from './fetch.ts';
 import { blobsOf, blobToUpload, reportProgress, saveConverted } from './send.ts';
 import { strings } from './strings.ts';
 
-/** Without HTTP/2 a browser has six connections to a server. The others are left for what is fetched. */
+/**
+ * Maximum concurrent uploads. Browsers allow 6 HTTP/1.1 connections per server, and downloads need the
+ * rest.
+ */
 const atOnce = 3;
-/** A request carries this many bytes. A proxy that buffers requests loses no more when a connection breaks. */
+/** Bytes per request. This limits the progress lost when a connection to a buffering proxy drops. */
 const chunkSize = 8 << 20;
-/** A request that has not moved for so many ms is given up: a network that went away does not say so. */
+/** Abort a request after this many ms without progress, because connections can drop silently. */
 const stalled = 45_000;
 
-const running = new Set<string | undefined>(); // Batches.
+const running = new Set<string | undefined>(); // IDs of the batches being uploaded.
 
-/** uploadAll begins with the first of each batch that waits. */
+/** uploadAll starts uploading the first pending item of each batch. */
 export function uploadAll() {
   for (const { id, batch = id } of outbox.value.filter((s) => uploading(s) && !s.refused)) {
     if (running.has(batch) || running.size === atOnce) continue;
     running.add(batch);
-    // Without TLS there are no locks. Two tabs then get in each other's way, and the server sees to it that no harm is done.
+    // Web Locks are unavailable on plain HTTP. Two tabs may then race on one upload, which the server
+    // handles safely.
     void (navigator.locks?.request(`kith-upload ${id}`, () => uploadParts(id)) ?? uploadParts(id)).finally(() => {
       running.delete(batch);
       flush();
@@ -38,7 +42,7 @@ export function uploadAll() {
 
 async function uploadParts(id: string) {
   const stored = (await load<OutboxItem>(`outbox:${id}`)).get(`outbox:${id}`);
-  if (stored) replace(stored); // The tab that had its turn before has come this far.
+  if (stored) replace(stored); // Resume from the progress saved by the previous lock holder.
   const now = () => outbox.peek().find((s) => s.id === id);
   const givenUp = new AbortController();
   const stop = effect(() => {
@@ -70,10 +74,10 @@ async function uploadParts(id: string) {
   reportProgress(id, undefined);
 }
 
-/** An upload that has expired is begun anew, but not for ever. */
+/** Maximum number of times that an expired upload is restarted. */
 const maxRounds = 10;
 
-/** readable throws if the browser has lost a file, or if it was changed on the disk since it was chosen. */
+/** readable returns the blob, or throws if it is missing or the file changed on disk after it was picked. */
 async function readable(blob?: Blob): Promise<Blob> {
   if (
     await blob
@@ -87,7 +91,7 @@ async function readable(blob?: Blob): Promise<Blob> {
 
 type ProgressCallback = (sent: number, acknowledged?: boolean) => void;
 
-/** step advances part i by one stage: it converts it, begins its upload, or transfers its bytes. */
+/** step runs the next stage for part i: converting it, creating its upload, or transferring its bytes. */
 async function step(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, moved: ProgressCallback) {
   const { as, ref, name, mime, bytes, mode, round = 0 } = s.parts![i]!;
   const original = mode === 'original';
@@ -98,7 +102,7 @@ async function step(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, m
     });
   await transfer(ref, blob, signal, moved);
   const { content } = (s as OutboxItem<'Messages.Send'>).request;
-  if (!content?.file && !mime.startsWith('video/') && !content?.image?.once) cacheFile({ ref }, '', blob); // It need not come back from the server.
+  if (!content?.file && !mime.startsWith('video/') && !content?.image?.once) cacheFile({ ref }, '', blob); // Avoids downloading our own upload.
   change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
 }
 
@@ -123,7 +127,10 @@ async function convertPart(s: OutboxItem, i: number): Promise<boolean> {
 const change = (s: OutboxItem, i: number, how: Partial<PendingFile>) =>
   replace({ ...s, parts: s.parts!.with(i, { ...s.parts![i]!, ...how }) });
 
-/** transfer goes on where the server is. It gets no endpoint: tus would begin anew after any refusal, also after an expired token. */
+/**
+ * transfer resumes an upload from the server's offset. The tus `endpoint` option is omitted, because with
+ * it the client would start over after any rejection, even an expired token.
+ */
 function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressCallback): Promise<void> {
   const ended = new AbortController();
   let timer = 0;
@@ -162,22 +169,22 @@ function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressC
   });
 }
 
-/** passing are the statuses below 500 after which it helps to ask for the offset and go on. 0 is no answer. */
+/** Retryable HTTP statuses below 500. Status 0 means no response. */
 const passing = [0, 401, 408, 409, 423, 429, 460];
 
 async function why({ originalResponse: answer }: DetailedError): Promise<ApiError> {
   const status = answer?.getStatus() ?? 0;
-  if (status === 401 && canRefreshToken()) await freshToken().catch(() => {}); // The next try finds out.
+  if (status === 401 && canRefreshToken()) await freshToken().catch(() => {}); // A failed refresh surfaces on the next attempt.
   if (status >= 500 || passing.includes(status)) return new ApiError('lost', '');
   if (status === 404 || status === 410) return new ApiError('not_found', strings.lost);
   try {
-    return await toApiError('invalid', (JSON.parse(answer!.getBody()) as { detail: string }).detail);
+    return await toApiError({ ...JSON.parse(answer!.getBody()), code: 'invalid' });
   } catch {
-    return new ApiError('invalid', strings.refusedUpload(status)); // A proxy has answered, or it was a request without a body.
+    return new ApiError('invalid', strings.refusedUpload(status)); // No JSON body: a proxy error or a HEAD response.
   }
 }
 
-/** rest waits for a time, or until the connection comes back. */
+/** rest waits until `ms` have passed, the connection is restored, or the signal aborts. */
 function rest(ms: number, signal: AbortSignal): Promise<void> {
   let stop = () => {};
   return new Promise<void>((resolve) => {

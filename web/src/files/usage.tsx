@@ -1,4 +1,4 @@
-// The files that the person has on the server, and how much of their space they take.
+// Shows the user's uploaded files and storage quota.
 
 import { useSignal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';

@@ -1,5 +1,5 @@
-// Plays a video by a link, in ranges. When the link is refused or the connection breaks, it gets another
-// one and goes on where it was.
+// Streams a video from a signed URL. If the URL is rejected or the connection drops, the player fetches a
+// new URL and resumes at the same position.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -9,9 +9,9 @@ import { isFinal, signedUrl, retryDelay, toFileError, type FileError } from './f
 import { pauseOthers, FileErrorLabel } from './common.tsx';
 import { strings } from './strings.ts';
 
-/** A video that waits for bytes and has got none for so many ms has lost its connection. */
+/** Reload a buffering video after this many ms without data. */
 const stalled = 5000;
-/** If it fails so often at one position although the server sends bytes, the browser cannot play it. */
+/** A video is considered unplayable after this many failures at one position while the server is reachable. */
 const hopeless = 3;
 
 export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: string }) {
@@ -47,7 +47,7 @@ export function VideoPlayer({ place, poster }: { place: FilePlace; poster?: stri
   );
 }
 
-/** play goes on until the returned function is called. */
+/** play starts playback with automatic recovery, and returns a function that stops it. */
 function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
   const stop = new AbortController();
   const on = (types: string, act: () => void) => {
@@ -96,7 +96,7 @@ function play(video: HTMLVideoElement, place: FilePlace, tell: (why?: FileError)
   });
   on('loadedmetadata', () => {
     if (!video.autoplay) clearTimeout(timer);
-  }); // A phone loads no more until it is told to play.
+  }); // Not a stall: phones stop loading until playback starts.
   on('timeupdate', () => {
     if (Math.abs(video.currentTime - at) > 1) failures = useless = 0;
   });

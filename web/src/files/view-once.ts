@@ -1,4 +1,5 @@
-// What this device knows of images that open once. It is kept, so that it holds after a reload and without a network.
+// Tracks which view-once photos were opened. The state is persisted, so it survives reloads and works
+// offline.
 
 import { signal } from '@preact/signals';
 import type { FilePlace } from '../api/types.gen.ts';
@@ -8,7 +9,10 @@ const keyOf = (p: FilePlace) => `once:${p.conversation_id}:${p.seq}:`;
 
 const ends = signal<ReadonlyMap<string, number>>(new Map());
 
-/** expiryOf says until when an image can be fetched. undefined: it was not opened; 0: it was shown, or cannot be any more. */
+/**
+ * expiryOf returns the deadline for fetching a view-once photo, in Unix ms. It returns undefined if the
+ * photo is unopened, and 0 if it was viewed or has expired.
+ */
 export const expiryOf = (p: FilePlace) => ends.value.get(keyOf(p));
 
 export function saveExpiry(p: FilePlace, end: number) {
@@ -16,7 +20,10 @@ export function saveExpiry(p: FilePlace, end: number) {
   void save(keyOf(p), end);
 }
 
-/** loadExpiries reads what was noted during an earlier visit, or in another tab. The earlier end counts. */
+/**
+ * loadExpiries loads the deadline saved by another tab or before a reload, and keeps whichever deadline is
+ * earlier.
+ */
 export async function loadExpiries(p: FilePlace) {
   const kept = (await load<number>(keyOf(p))).get(keyOf(p));
   if (kept !== undefined && kept < (expiryOf(p) ?? Infinity)) ends.value = new Map(ends.value).set(keyOf(p), kept);

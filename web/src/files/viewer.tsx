@@ -1,4 +1,4 @@
-// An image or a video on the whole screen, from where the person goes through the others of the conversation.
+// Full-screen viewer for browsing a conversation's images and videos.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -31,7 +31,10 @@ export const view = (conversation: number, message: Message, index: number) =>
     />
   ));
 
-/** SlideSource are images that are not in messages, such as those of an album, with what can be done about each. */
+/**
+ * SlideSource supplies slides from outside the message history, such as a shared album, and the controls
+ * shown below each slide.
+ */
 interface SlideSource {
   all: () => Promise<Slide[]>;
   below: (slide: Slide) => ComponentChildren;
@@ -40,7 +43,7 @@ interface SlideSource {
 export const viewSlides = (conversation: number, first: Slide, among: SlideSource) =>
   openSheet(() => <Viewer conversation={conversation} first={first} among={among} />);
 
-/** viewOnce shows an image that the person has just opened. */
+/** viewOnce displays a view-once photo. Call Files.Open first. */
 export const viewOnce = (conversation: number, message: Message) =>
   openSheet(() => (
     <Viewer
@@ -56,7 +59,7 @@ const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boo
   seq: message.seq,
 });
 
-/** fileName is what an image or a video is saved as. Only its sender knows what it was called. */
+/** fileName builds a download name from the message time, because recipients never get the original name. */
 function fileName({ message: { at }, index, item }: Slide): string {
   const time = new Date(at - new Date(at).getTimezoneOffset() * 60_000)
     .toISOString()
@@ -67,7 +70,7 @@ function fileName({ message: { at }, index, item }: Slide): string {
   return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${{ jpeg: 'jpg', quicktime: 'mov' }[type] ?? type}`;
 }
 
-/** useSlides has the neighbours of the one that is shown before the person asks for them. */
+/** useSlides tracks the current slide and prefetches its neighbors. */
 function useSlides(conversation: number, first: Slide, alone: boolean, among?: SlideSource) {
   const slides = useSignal(alone ? [first] : slidesOf(first.message));
   const shown = useSignal(first);
@@ -85,7 +88,7 @@ function useSlides(conversation: number, first: Slide, alone: boolean, among?: S
           slides.value = ask === earlier ? [...fresh, ...slides.value] : [...slides.value, ...fresh];
         },
         () => {},
-      ); // What is here can be seen.
+      ); // On failure, keep the slides already loaded.
     }, [seq]);
   }
   useEffect(() => {
@@ -147,7 +150,7 @@ function Viewer({
     }
   };
   const side = (way: number) => show(way < 0 !== (document.dir === 'rtl') ? before : after);
-  const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // A slip of the finger must not end the only look.
+  const zoom = useZoom((way) => (way ? side(way) : once || closeSheet())); // An accidental swipe must not close a view-once photo.
   useLayoutEffect(() => {
     const uncover = showModal(box.current!);
     box.current!.focus();
@@ -249,13 +252,13 @@ const Tool = ({ icon, name, act }: { icon: IconName; name: string; act: () => vo
   </button>
 );
 
-/** Preload fetches an image that may be the next. */
+/** Preload fetches an adjacent slide's image into the cache. */
 const Preload = ({ place }: { place: FilePlace }) => {
   useFile(place, 'medium');
   return null;
 };
 
-/** The larger thumbnail has so many px. A screen that shows much more gets the image itself. */
+/** Size of the medium thumbnail in px. The original is fetched if the image is displayed much larger. */
 const medium = 1280;
 
 function SlideView({ conversation, slide, near }: { conversation: number; slide: Slide; near: boolean }) {
@@ -295,7 +298,10 @@ function SlideView({ conversation, slide, near }: { conversation: number; slide:
   );
 }
 
-/** ViewOnceSlide has an image that opens once for as long as it is on the screen, and in no cache. The server gives it for a minute, which on a slow line is too short for the whole file. */
+/**
+ * ViewOnceSlide displays a view-once photo without caching it. It fetches the medium size, because access
+ * lasts 1 minute and the original could take longer on a slow network.
+ */
 function ViewOnceSlide({ place }: { place: FilePlace }) {
   const blob = useSignal<Blob | undefined>(undefined);
   const trouble = useSignal<FileError | undefined>(undefined);

@@ -1,5 +1,5 @@
-// A voice message. It is fetched whole when it is first played: recordings of browsers have no index,
-// so they can be sought only then.
+// Voice message player. It downloads the whole file on first play, because browser recordings have no
+// index and do not support seeking while streamed.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -15,7 +15,7 @@ import { strings } from './strings.ts';
 
 const bars = 44;
 const speeds = [1, 1.5, 2];
-/** speed is the same for all messages of a visit. */
+/** Playback speed, shared by all voice messages until the page reloads. */
 const speed = signal(1);
 
 export function Voice({
@@ -97,7 +97,10 @@ export function Voice({
   );
 }
 
-/** usePlayer plays while wanted is true. at is in ms, and can be chosen before the sound is there. */
+/**
+ * usePlayer plays audio while `wanted` is true. `at` is the position in ms. Seeking works even before the
+ * audio has loaded.
+ */
 function usePlayer(url: string | undefined, wanted: { value: boolean }) {
   const audio = useRef<HTMLAudioElement>(undefined);
   const at = useSignal(0);
@@ -129,7 +132,7 @@ function usePlayer(url: string | undefined, wanted: { value: boolean }) {
     pauseOthers(sound);
     sound.play().catch(() => {
       if (audio.current === sound) wanted.value = false;
-    }); // A browser may want another click.
+    }); // The browser's autoplay policy may require another click.
     return () => {
       cancelAnimationFrame(frame);
       audio.current = undefined;

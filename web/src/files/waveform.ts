@@ -1,4 +1,7 @@
-/** resampled returns n loudnesses from 0 to 1, the loudest of which is 1. Each is the loudest of those that it stands for. */
+/**
+ * resampled splits audio levels into n buckets and returns the peak of each, normalized so that the
+ * loudest is 1.
+ */
 export function resampled(levels: readonly number[], n: number): number[] {
   const edge = (i: number) => Math.floor((i * levels.length) / n);
   const bars = Array.from({ length: n }, (_, i) =>

@@ -1,21 +1,24 @@
-// Fingers, the mouse and the wheel on an image: they move and enlarge it, or go to the next one.
+// Pan, zoom and swipe gestures for the image viewer.
 
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 
 const most = 8;
-/** A finger has swiped when it has gone so many px. */
+/** Minimum swipe distance in px. */
 const swipe = 60;
 
-const whole = { scale: 1, x: 0, y: 0 }; // x and y: from the middle of the stage to the middle of the image, in px.
+const whole = { scale: 1, x: 0, y: 0 }; // x and y are the image's offset from center, in px.
 
-/** useZoom returns what to put on the stage. swiped gets -1 or 1 for the sides, and 0 for up and down. */
+/**
+ * useZoom returns the event handlers and style for the viewer's stage. It calls `swiped` with -1 or 1 for
+ * a horizontal swipe, and with 0 for a vertical swipe or a backdrop click.
+ */
 export function useZoom(swiped: (way: number) => void) {
   const now = useSignal(whole);
   const stage = useRef<HTMLDivElement>(null);
   const fingers = useRef(new Map<number, { x: number; y: number }>()).current;
   const moved = useRef(false);
-  /** put keeps an enlarged image from leaving the stage. */
+  /** put applies a transform, clamped so that the image cannot be dragged out of view. */
   const put = ({ scale, x, y }: typeof whole) => {
     const image = stage.current!.firstElementChild as HTMLElement;
     const within = (n: number, size: number, room: number) => {
@@ -28,7 +31,7 @@ export function useZoom(swiped: (way: number) => void) {
       y: within(y, image.offsetHeight, stage.current!.clientHeight),
     };
   };
-  /** by enlarges around a point of the window, which stays where it is. */
+  /** by zooms by `factor`, anchored at the viewport point `at`. */
   const by = (factor: number, at?: { x: number; y: number }) => {
     const { left, top, width, height } = stage.current!.getBoundingClientRect();
     const [x, y] = at ? [at.x - left - width / 2, at.y - top - height / 2] : [0, 0];

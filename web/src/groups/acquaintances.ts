@@ -1,5 +1,5 @@
-// Whom the person knows: who has a direct with them, or is in a small group with them. Only
-// these can be invited, and the server wants to know from where.
+// Acquaintances are users who share a direct chat or a small group with the current user. Only
+// acquaintances can be invited, and the invitation must name the shared group if there is no direct chat.
 
 import { computed, signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -8,24 +8,27 @@ import { fetchAllPages } from '../store/resource.ts';
 import { enqueue } from '../store/outbox.ts';
 import { chats, dialogs, me } from '../store/state.ts';
 
-/** So many of the latest groups are looked at, if they have no more members than one page. */
+/** Number of recent groups to scan. Groups with more than one page of members are skipped. */
 const latest = 20;
 const page = 200;
 
-/** So many are offered; the others are found by their usernames. */
+/** Maximum number of suggested users. Other users can be found by username. */
 const offered = 300;
 
-/** groups are those in which somebody is, by user id. */
+/** IDs of shared groups, keyed by user ID. */
 const groups = signal<ReadonlyMap<string, readonly number[]>>(new Map());
 const asked = new Set<number>();
 
-/** loadAcquaintances finds out who is in the latest groups. */
+/** loadAcquaintances fetches the members of recently active groups. */
 export async function loadAcquaintances() {
   const some = chats.value.filter((d) => d.info?.type === 'GROUP' && (d.info.members ?? 0) <= page).slice(0, latest);
-  await Promise.allSettled(some.map(meetIn)); // What fails is asked again next time.
+  await Promise.allSettled(some.map(meetIn)); // Failed groups are retried on the next call.
 }
 
-/** sharedGroup looks through all groups that make people acquaintances, until it finds somebody. */
+/**
+ * sharedGroup returns the ID of a small group shared with `user`, fetching member lists until it finds
+ * one.
+ */
 export async function sharedGroup(user: string): Promise<number | undefined> {
   for (const d of dialogs.value.values()) {
     if (!commonGroups(user).length && d.info?.type === 'GROUP' && !d.info.large) await meetIn(d);
@@ -44,26 +47,32 @@ async function meetIn({ conversation_id = 0 }: Dialog) {
   groups.value = next;
 }
 
-/** acquaintances are those with whom the person talks, the latest first, then those whom they know from groups. */
+/** acquaintances lists direct chat peers, most recent first, followed by members of shared groups. */
 export const acquaintances = computed(() => {
   const known = new Set([...chats.value.flatMap((d) => d.peer ?? []), ...groups.value.keys()]);
   known.delete(me.value);
   return [...known].filter((id) => !isAssistant(id)).slice(0, offered);
 });
 
-/** commonGroups are the groups in which somebody else is, too. Those of tribes come last: in an open tribe they make nobody an acquaintance. */
+/**
+ * commonGroups returns the known groups shared with `user`. Tribe groups sort last, because sharing a
+ * group in an open tribe does not make users acquaintances.
+ */
 export const commonGroups = (user: string): Dialog[] =>
   (groups.value.get(user) ?? [])
     .flatMap((id) => dialogs.value.get(id) ?? [])
     .sort((a, b) => Math.sign(a.info?.parent_id ?? 0) - Math.sign(b.info?.parent_id ?? 0));
 
-/** InviteResult are those who are not in a group or channel yet: they decide themselves, or may not come. */
+/**
+ * InviteResult lists the users who were not added: `invited` users must accept first, and `refused` users
+ * are not allowed to join.
+ */
 export interface InviteResult {
   invited: readonly string[];
   refused: readonly string[];
 }
 
-/** invite brings people into a group or channel, and returns who is not there yet. */
+/** invite adds users to a group or channel, and returns the users who could not be added directly. */
 export async function invite(conversation_id: number, users: readonly string[]): Promise<InviteResult> {
   const directs = new Set([...dialogs.value.values()].map((d) => d.peer));
   const from = (user: string) =>

@@ -1,4 +1,4 @@
-// The admin log: who has done what in the last two days.
+// The admin log, which lists member and moderator actions from the last 48 hours.
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -125,7 +125,7 @@ function factsOf(act: AdminLogEntry) {
     case 'RESTRICTED':
       return act.denies ? [roleSummary(act), until || strings.forEver] : [];
     case 'RANK_CHANGED':
-      return [act.role === 'OWNER' ? t.owner : act.role === 'ADMIN' ? t.admin : t.noAdmin];
+      return [act.role === 'OWNER' ? t.owner : act.role === 'ADMIN' ? t.admin : strings.member];
     case 'ROLE_CREATED':
     case 'ROLE_CHANGED':
     case 'ROLE_DELETED':
@@ -142,7 +142,7 @@ function factsOf(act: AdminLogEntry) {
 
 const wordFor = (words: Record<string, string>, key: string) => (Object.hasOwn(words, key) ? words[key] : undefined);
 
-/** formatSetting says the value of a setting in words. */
+/** formatSetting formats a setting's value for display. */
 function formatSetting(setting: string, value: string): string {
   if (setting === 'withheld') return rightNames(value.split(' '));
   if (setting === 'auto_delete_seconds') return Number(value) ? formatDuration(Number(value)) : strings.off;
@@ -162,7 +162,10 @@ function formatSetting(setting: string, value: string): string {
   );
 }
 
-/** wordsOf has all the words of a message. Its files are gone with it. */
+/**
+ * wordsOf returns the full text of a logged message. Attachments are deleted with the message and cannot
+ * be shown.
+ */
 const wordsOf = (content: Content) =>
   content.text?.text ??
   ([content.post?.text?.text, content.post?.link?.url].filter(Boolean).join('\n') || fullPreviewText({ content }));

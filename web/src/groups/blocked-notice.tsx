@@ -1,4 +1,4 @@
-// A block keeps nobody out of a group. So the chat says when such a person reads along.
+// Warns when a blocked user is in the group, because blocking does not stop them from reading it.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -10,7 +10,7 @@ import { nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatList, t } from '../i18n/all.ts';
 
-/** Each question about members names ten people. Of somebody who has blocked very many, only the latest are looked for. */
+/** Look up 10 users per request, and check only the 100 most recently blocked. */
 const [atOnce, most] = [10, 100];
 
 async function membersAmong(conversation_id: number, ids: string[]) {
@@ -24,7 +24,7 @@ async function membersAmong(conversation_id: number, ids: string[]) {
 
 export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
   const asked = useSignal<readonly string[]>([]);
-  const moved = useSignal(new Map<string, boolean>()); // Who has come or gone since they were asked for.
+  const moved = useSignal(new Map<string, boolean>()); // Joins (true) and departures (false) since the lookup.
   const all = blocked.value.map((b) => b.user_id!);
   useEffect(() => {
     if (!connected.value) return;
@@ -35,7 +35,7 @@ export function BlockedMemberNotice({ dialog: d }: { dialog: Dialog }) {
         if (current) asked.value = here;
       },
       () => {},
-    ); // The next connection asks again.
+    ); // Retried on reconnect.
     const stop = onEvent((event) => {
       if (event.conversation !== d.conversation_id) return;
       const note = (id = '', here = true) => {

@@ -1,4 +1,4 @@
-// The groups in which somebody else is, too.
+// Lists the groups shared with another user.
 
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';

@@ -1,5 +1,4 @@
-// What there is to know and to decide about an open chat: on the left how it is for this
-// person and who is in it, on the right what it looks like.
+// The chat details screen, with settings and members on the left and the profile card on the right.
 
 import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
@@ -33,8 +32,8 @@ import { useOnlineCount } from './presence.ts';
 export function Details({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const back = useRef<HTMLAnchorElement>(null);
-  useEffect(() => back.current!.focus(), [conversation]); // Where the person was is gone.
-  useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // What happens in a large one is told only to who looks.
+  useEffect(() => back.current!.focus(), [conversation]); // The previously focused element was unmounted.
+  useEffect(() => trackConversation(conversation), [conversation, d.info?.large]); // Large conversations send events only to subscribed clients.
   return (
     <section class="talk" aria-label={t.about(titleOf(d))}>
       <header class="bar">
@@ -147,7 +146,10 @@ function Group({ dialog: d }: { dialog: Dialog }) {
   );
 }
 
-/** Files leads to what was sent here. Nothing of a stranger's is loaded before the person accepts their request. */
+/**
+ * Files links to the chat's shared files. It is hidden for pending message requests, so that a stranger's
+ * files are not loaded.
+ */
 const Files = ({ dialog: d }: { dialog: Dialog }) =>
   d.side === 'ASKED' ? null : (
     <li>
@@ -163,7 +165,10 @@ const Files = ({ dialog: d }: { dialog: Dialog }) =>
 const day = 86_400;
 const periods = [0, day, 7 * day, 30 * day, 365 * day];
 
-/** AutoDelete is for how long messages are kept. In a direct both may say so, elsewhere admins. */
+/**
+ * AutoDelete is the disappearing messages setting. Either user can change it in a direct chat; other chats
+ * require the CHANGE_SETTINGS right.
+ */
 function AutoDelete({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
   const kept = useAutoDelete(conversation_id);

@@ -1,4 +1,4 @@
-// What a group or channel is called, and what it says about itself.
+// The sheet for editing the name and description of a group or channel.
 
 import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';

@@ -1,4 +1,4 @@
-// What a group, a channel or a tribe is, and what the person may do there.
+// Loads the settings of a group, channel or tribe, and the user's rights in it.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -18,7 +18,7 @@ const changes = [
   'BecameLarge',
 ];
 
-/** useGroup is kept up to date. */
+/** useGroup fetches a group, and refetches it after changes and reconnects. */
 export function useGroup(conversation_id: number) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   useEffect(() => {

@@ -1,4 +1,4 @@
-// How a group or channel looks, to who is in it and to who may join.
+// The profile card of a group or channel, shown on the details and join screens.
 
 import type { ComponentChildren } from 'preact';
 import { titleOf } from '../dialogs/list.tsx';

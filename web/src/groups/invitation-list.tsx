@@ -1,4 +1,4 @@
-// The invitations in the list of chats.
+// Renders pending invitations as chat list rows.
 
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';

@@ -1,4 +1,4 @@
-// Groups and channels to which somebody has invited the person, until they accept or decline.
+// The user's pending invitations to groups and channels.
 
 import type { GetGroupResponse, Invitation } from '../api/types.gen.ts';
 import { userResource, type Action } from '../store/resource.ts';
@@ -7,7 +7,7 @@ export interface GroupInvitation extends Invitation {
   to: GetGroupResponse;
 }
 
-/** applyAction is what is left when the person has answered. */
+/** applyAction optimistically removes an invitation that the user accepted or declined. */
 export function applyAction(
   invitations: readonly GroupInvitation[],
   { method, request }: Action,
@@ -16,7 +16,7 @@ export function applyAction(
   return invitations.filter((i) => i.conversation_id !== request.conversation_id);
 }
 
-/** invitations have the latest first. */
+/** invitations lists pending invitations, newest first. */
 export const invitations = userResource<readonly GroupInvitation[]>({
   key: 'invitations',
   first: [],
@@ -30,6 +30,6 @@ export const invitations = userResource<readonly GroupInvitation[]>({
         to: await call('Groups.Get', { conversation_id: i.conversation_id! }).catch(() => undefined),
       })),
     );
-    return known.filter((i): i is GroupInvitation => Boolean(i.to)).sort((a, b) => b.at! - a.at!); // Some may just have ended.
+    return known.filter((i): i is GroupInvitation => Boolean(i.to)).sort((a, b) => b.at! - a.at!); // Skip groups that are no longer accessible.
   },
 });

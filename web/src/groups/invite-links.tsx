@@ -1,4 +1,4 @@
-// Links that let people in: for a time, for so many, or after a moderator has agreed.
+// Manages invite links, which can have an expiry, a usage limit or moderator approval.
 
 import { useSignal } from '@preact/signals';
 import { call } from '../api/socket.ts';

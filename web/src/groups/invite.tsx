@@ -1,4 +1,4 @@
-// Brings people into a group or channel, and says who could not be brought.
+// Sheets for inviting users to a group or channel.
 
 import { openSheet, closeSheet, Sheet } from '../ui/sheet.tsx';
 import { nameOf, person } from '../store/state.ts';
@@ -7,7 +7,7 @@ import { invite, type InviteResult } from './acquaintances.ts';
 import { Link } from './link.tsx';
 import { peoplePickerSheet } from './people-picker.tsx';
 
-/** inviteSheet returns the sheet in which they are chosen. */
+/** inviteSheet returns a picker for users to invite. `there` lists the existing members. */
 export const inviteSheet = (conversation: number, there: readonly string[], open: boolean) =>
   peoplePickerSheet({
     title: t.invitePeople,
@@ -18,12 +18,12 @@ export const inviteSheet = (conversation: number, there: readonly string[], open
       try {
         showInviteResult(conversation, await invite(conversation, ids), open);
       } catch {
-        /* The page shows the server's sentence. */
+        /* The outbox already shows the error in a toast. */
       }
     },
   });
 
-/** showInviteResult tells calmly who is not in a chat, and why. */
+/** showInviteResult shows which users were not added and why. */
 export function showInviteResult(conversation: number, { invited, refused }: InviteResult, open: boolean) {
   const absent = invited.length + refused.length;
   if (!absent) return;

@@ -1,5 +1,5 @@
-// A chat in which the person is not: what it is, if it is open to all, and the way in. Who
-// was in it a moment ago reads why they are not.
+// The screen that non-members see for a chat: a preview with a join button, or an explanation of why they
+// have no access.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -24,7 +24,7 @@ import { strings } from './strings.ts';
 export function JoinScreen({ conversation: conversation_id, link }: { conversation: number; link?: string }) {
   const group = useSignal<GetGroupResponse | undefined>(undefined);
   const refused = useSignal('');
-  const back = useSignal(0); // When a ban ends. Only the refusal says it.
+  const back = useSignal(0); // When the user's ban ends, in Unix ms. Taken from the error.
   const ask = () =>
     void call('Groups.Get', { conversation_id, link }).then(
       (r) => {
@@ -49,7 +49,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     if (connected.value) ask();
   }, [conversation_id, link, connected.value, departures.value]);
   useEffect(() => {
-    // It may be a room, which also says so to those who may not enter.
+    // The ID may belong to a room. A `denied` error from Rooms.Get also confirms that.
     const toRoom = () => {
       if (location.hash === toChat(conversation_id)) location.replace(toChat(conversation_id, 'room'));
     };
@@ -59,7 +59,8 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       });
   }, [refused.value]);
   useEffect(() => {
-    // It may be a thread: the notification of a reminder names no more than that and the comment.
+    // The ID may belong to a comment thread. Reminder notifications carry only the thread and seq, so look
+    // up the reminder to find the post.
     const here = location.hash;
     if (refused.value === 'not_found')
       Promise.all([call('Reminders.List', {}), import('../catchup/quotes.ts')]).then(
@@ -74,9 +75,10 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
   const was = departures.value.get(conversation_id);
   useEffect(() => {
     if (was?.unsaid) navigate('#/');
-  }, [was]); // A request that was declined or blocked, or a page.
+  }, [was]); // Declined or blocked requests and pages need no explanation.
   useEffect(() => {
-    // A tribe has a face of its own. Only a link shows a hidden one, so that stays here.
+    // Redirect tribes to their own screen. Invite links stay here, because a hidden tribe is visible only
+    // with the link.
     const { seq } = route.value as { seq?: number };
     if (group.value?.type === 'TRIBE' && !link)
       location.replace(seq ? toTribe(conversation_id, seq) : toTribe(conversation_id));
@@ -149,7 +151,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
   );
 }
 
-/** JoinRequestForm is the way in where a moderator decides. */
+/** JoinRequestForm sends or cancels a request to join a chat that requires approval. */
 function JoinRequestForm({
   group: { conversation_id = 0, type, requested },
   link,
@@ -208,7 +210,7 @@ function JoinRequestForm({
   );
 }
 
-/** UnsentMessage is a message that was still on its way when the person was removed. */
+/** UnsentMessage shows a message that was still pending when the user was removed. */
 function UnsentMessage({
   sending: {
     id,
@@ -240,7 +242,7 @@ function UnsentMessage({
   );
 }
 
-/** asDialog is what a chat would look like in the list. */
+/** asDialog converts a group to a minimal Dialog for display. */
 export const asDialog = ({ conversation_id, name, type, members }: GetGroupResponse): Dialog => ({
   conversation_id,
   info: { name, type, members },

@@ -1,4 +1,4 @@
-// Leaving a group or channel, and ending it for everybody.
+// Actions for leaving or deleting a group or channel.
 
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -7,7 +7,10 @@ import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
 
-/** Leave is not for an owner who would leave others behind: they read what to do first. */
+/**
+ * Leave renders the leave and delete actions. An owner must transfer ownership before leaving a chat with
+ * other members.
+ */
 export function Leave({ dialog: d }: { dialog: Dialog }) {
   const words = d.info?.type === 'CHANNEL' ? t.leaveChannel : t.leaveGroup;
   if (d.info?.role === 'OWNER' && (d.info.members ?? 0) > 1)

@@ -1,4 +1,4 @@
-// The addresses with which people get in: that of an open group or channel, and links with a token.
+// Builds and parses join links: plain links to open chats, and invite links with a token.
 
 import { useSignal } from '@preact/signals';
 import { toChat } from '../route.ts';
@@ -6,11 +6,14 @@ import { t } from '../i18n/all.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
 
-/** linkTo has the token after the #, so that it is in no server's log of requests. */
+/** linkTo returns a join URL. The token is in the fragment, which keeps it out of access logs. */
 export const linkTo = (conversation: number, token?: string) =>
   `${location.origin}${location.pathname}${within(conversation, token)}`;
 
-/** parseGroupLink is where a text leads: a link, or the number of a conversation. */
+/**
+ * parseGroupLink converts a pasted link or conversation ID to a route. It returns undefined for other
+ * text.
+ */
 export function parseGroupLink(text: string): string | undefined {
   const [, digits, token] = /^(?:.*#\/[ct]\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
   return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;

@@ -1,4 +1,4 @@
-// The members of a group, or the subscribers of a channel, as far as the person may see them.
+// Lists the group members or channel subscribers visible to the user.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -28,10 +28,10 @@ import { strings } from './strings.ts';
 
 const page = 50;
 
-/** In a group of more, nobody is told who is there. */
+/** Maximum group size for showing members' presence. */
 const acquainted = 500;
 
-/** From so many members on, the list can be searched. */
+/** Minimum member count for showing the search field. */
 const many = 10;
 
 interface Props {
@@ -48,7 +48,8 @@ export function Members({ dialog: d, group }: Props) {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const searchable = typed.value || ((d.info?.members ?? 0) >= many && (d.info?.type !== 'CHANNEL' || isAdmin(d)));
-  // A short result keeps its room: otherwise the page would shrink, and take the field with it.
+  // Reserve height while searching, so that short results do not shrink the page and move the search
+  // field.
   return (
     <div style={typed.value ? { minHeight: '100dvh' } : undefined}>
       {searchable && (
@@ -71,7 +72,7 @@ export function Members({ dialog: d, group }: Props) {
   );
 }
 
-/** named returns a page of the members whose names have some words. */
+/** named returns a page of members whose names match `words`. */
 async function named(conversation_id: number, words: string, from: string) {
   const { people = [], cursor } = await call('Search.Members', { conversation_id, words, cursor: from });
   const user_ids = people.map((p) => p.user_id!);
@@ -104,7 +105,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
   const happens = (event: Event) => {
     const there = items.value;
     if (there)
-      items.value = applyEvent(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Who joins has not been found.
+      items.value = applyEvent(there, event).filter((m) => !words || there.some((old) => old.user_id === m.user_id)); // Don't add new members to search results.
   };
   useEffect(
     () =>
@@ -242,7 +243,7 @@ function MemberRow(shown: MemberRowProps) {
   );
 }
 
-/** Only a tribe has moderators to whom a member can be reported. */
+/** reporting returns the Report menu item. Members can be reported only in tribes. */
 const reporting = ({ group, member: { user_id } }: MemberRowProps): MenuItem[] =>
   group?.type === 'TRIBE' && user_id !== me.value
     ? [
@@ -255,7 +256,10 @@ const reporting = ({ group, member: { user_id } }: MemberRowProps): MenuItem[] =
       ]
     : [];
 
-/** resigning lets the person give up what they were given without being asked. */
+/**
+ * resigning returns the menu item that removes the user's own roles and admin rank, which can be assigned
+ * without their consent.
+ */
 function resigning({ group, member: { user_id = '', role, roles = [] }, renew }: MemberRowProps): MenuItem[] {
   if (!group || user_id !== me.value || role === 'OWNER' || (role !== 'ADMIN' && !roles.length)) return [];
   const conversation_id = group.conversation_id!;
@@ -272,7 +276,7 @@ function resigning({ group, member: { user_id = '', role, roles = [] }, renew }:
   ];
 }
 
-/** itemsFor has what the person may do with somebody whom they outrank. Ranks are the owner's to give. */
+/** itemsFor returns the moderation actions for a lower-ranked member. Only the owner can change ranks. */
 function itemsFor({ group, member: m, happens, renew }: MemberRowProps): MenuItem[] {
   if (!group || !outranks(group, m)) return [];
   const conversation_id = group.conversation_id!;

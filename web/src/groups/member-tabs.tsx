@@ -1,4 +1,5 @@
-// Who is in a group, a channel or a tribe, and all that the person's rights let them decide there.
+// The member list and administration tabs of a group, channel or tribe. The user's rights determine which
+// tabs appear.
 
 import { useSignal, type Signal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';
@@ -12,7 +13,7 @@ import type { Right } from './rights.ts';
 import { Rules } from './rules.tsx';
 import { strings } from './strings.ts';
 
-/** MemberTabs gets its group from useGroup. It begins with the part `first`, if the person has that. */
+/** MemberTabs opens on the tab named by `first`, if the user has access to it. `group` comes from useGroup. */
 export function MemberTabs({
   dialog: d,
   group,
@@ -34,7 +35,7 @@ export function MemberTabs({
       strings.parts.requests,
     links: (can('INVITE') || can('APPROVE')) && strings.parts.links,
     roles: can('MANAGE_ROLES') && strings.parts.roles,
-    rules: can('CHANGE_SETTINGS') && (now?.type === 'TRIBE' ? strings.parts.permissions : t.rules),
+    rules: can('CHANGE_SETTINGS') && strings.parts.permissions,
     removed: can('BAN') && t.removedTitle,
     log: can('SEE_LOG') && strings.parts.log,
   }).filter(([, name]) => name);

@@ -1,19 +1,18 @@
-// Who is in a group or channel, as far as their list is loaded. These functions change
-// nothing; they return what it is then.
+// Pure functions that update a partially loaded member list.
 
 import type { Event, GroupMember } from '../api/types.gen.ts';
 import { rank } from '../store/dialog.ts';
 
 export const rankOf = (m: GroupMember) => rank[m.role ?? 'MEMBER'];
 
-/** mergeMembers are people with more of them, each once. */
+/** mergeMembers appends `more` to `people`, skipping duplicates. */
 export function mergeMembers(people: readonly GroupMember[], more: readonly GroupMember[]): readonly GroupMember[] {
   const there = new Set(people.map((m) => m.user_id));
   const fresh = more.filter((m) => !there.has(m.user_id));
   return fresh.length ? [...people, ...fresh] : people;
 }
 
-/** applyEvent is who is there when an event has happened. */
+/** applyEvent returns the member list after a join, departure or rank change. */
 export function applyEvent(people: readonly GroupMember[], event: Event): readonly GroupMember[] {
   const member = (user_id: string) => ({ user_id, role: 'MEMBER' as const, joined_at: event.at });
   switch (event.type) {
@@ -31,6 +30,6 @@ export function applyEvent(people: readonly GroupMember[], event: Event): readon
   }
 }
 
-/** sortByRank has the owner first, then the admins, then the others as they came. */
+/** sortByRank puts the owner first, then admins, then other members in their original order. */
 export const sortByRank = (people: readonly GroupMember[]) =>
   [...people].sort((a, b) => Math.max(rankOf(b), 1) - Math.max(rankOf(a), 1));

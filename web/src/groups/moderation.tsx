@@ -1,5 +1,5 @@
-// What a moderator decides about one person: their roles and title, a restriction, a ban. Each sheet asks the
-// server how things are, so it can be opened from anywhere. `done` is called when the server has agreed.
+// Sheets for assigning roles to, restricting or banning a member. Each sheet fetches its own data, so any
+// screen can open it. `done` is called after the server accepts the change.
 
 import { useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -163,7 +163,7 @@ function Restrict({ group, member: { user_id = '', restriction }, done }: Props)
   );
 }
 
-/** Ban also works for somebody who has left, or has only asked to join. */
+/** Ban is the sheet for banning a user. It also works for former members and users with a join request. */
 function Ban({ group, member: { user_id = '' }, done }: Props) {
   const seconds = useSignal(0);
   const purge = useSignal(false);
@@ -209,7 +209,7 @@ function Ban({ group, member: { user_id = '' }, done }: Props) {
 }
 
 const hour = 3600;
-const kept = -1; // The time that a restriction has already.
+const kept = -1; // Duration value that means "keep the current expiry".
 export const durations = [hour, 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
 export const expiryAfter = (seconds: number) => seconds && Math.round(serverNow()) + seconds * 1000;
 

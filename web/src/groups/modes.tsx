@@ -1,4 +1,4 @@
-// The privacy settings of one chat.
+// Per-chat privacy settings.
 
 import type { DialogInfo } from '../api/types.gen.ts';
 import { Switch } from '../ui/rows.tsx';
@@ -10,7 +10,7 @@ import { t } from '../i18n/all.ts';
 
 export function Modes({ dialog: d }: { dialog: Dialog }) {
   const conversation_id = d.conversation_id!;
-  const { info } = d; // There is none if the person has blocked the other one.
+  const { info } = d; // Undefined if the user has blocked the peer.
   const show = (next: DialogInfo) =>
     updateDialog(conversation_id, (old) => ({ ...old, info: { ...old.info, ...next } }));
   const discreet = (on: boolean) => {
@@ -20,7 +20,7 @@ export function Modes({ dialog: d }: { dialog: Dialog }) {
   const others = Boolean(d.peer && info?.protected && !info.protected_by_me);
   const protect = (on: boolean) => {
     show({ protected: on || others, protected_by_me: on && Boolean(d.peer) });
-    enqueue('Modes.SetProtected', { conversation_id, on }).then(scheduleSync, scheduleSync); // The other person may still want it.
+    enqueue('Modes.SetProtected', { conversation_id, on }).then(scheduleSync, scheduleSync); // Sync, because the peer may also have protection on.
   };
   return (
     <>

@@ -1,5 +1,4 @@
-// A new chat: first with whom, then what it is to be. One person is a direct; several are a
-// group, or the first subscribers of a channel.
+// The "New chat" flow. The user selects people, then opens a direct chat or creates a group or channel.
 
 import { useSignal, type Signal } from '@preact/signals';
 import { connected, type ApiError } from '../api/socket.ts';

@@ -1,4 +1,4 @@
-// Whether a group is on the map. Its members must know that strangers can come.
+// Tracks whether a group is on the map, so that the chat can warn members that strangers can join.
 
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
@@ -18,7 +18,7 @@ export function useOnMap({ conversation_id = 0, info }: Dialog): boolean {
           placed(conversation_id).value = Boolean(place);
         },
         () => {},
-      ); // The next connection asks again.
+      ); // Retried on reconnect.
     ask();
     return onEvent((event) => {
       if (event.type === 'PlaceChanged' && event.conversation === conversation_id) throttled(ask);

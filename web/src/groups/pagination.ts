@@ -1,4 +1,4 @@
-// Lists that come in pages: the first at once, the next when the end of what is there comes into view.
+// Infinite scrolling for cursor-paginated lists.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -9,7 +9,10 @@ interface Page<T> {
   cursor?: string;
 }
 
-/** usePages asks for pages and puts each to what is there. The element that gets `end` stands after the list. */
+/**
+ * usePages fetches pages with `ask` and merges them with `add`. Attach the `end` ref to an element after
+ * the list; the next page loads when that element scrolls into view.
+ */
 export function usePages<T>(
   ask: (cursor: string) => Promise<Page<T>>,
   add: (there: readonly T[], more: readonly T[]) => readonly T[],
@@ -30,7 +33,7 @@ export function usePages<T>(
         cursor.value = page.cursor || undefined;
       } catch {
         asked = false;
-      } // Scrolling back to here asks again, and so does the next connection.
+      } // Retried on reconnect or when the end scrolls into view again.
     };
     const watch = new IntersectionObserver(([last]) => {
       if (last?.isIntersecting) void more();

@@ -1,4 +1,4 @@
-// Chooses people: those whom one knows, and who is found by a username.
+// A picker for selecting acquaintances or finding users by username.
 
 import { useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
@@ -25,14 +25,14 @@ interface PickerProps {
 
 interface PickerOptions {
   title: string;
-  action: string; // What happens to whom is chosen.
+  action: string; // Label of the confirm button.
   done: (ids: readonly string[]) => void;
   without?: readonly string[];
-  back?: ComponentType; // The sheet from which the person came.
-  one?: boolean; // Only one person can be chosen.
+  back?: ComponentType; // The sheet that the Back button opens.
+  one?: boolean; // Limits the selection to one user.
 }
 
-/** peoplePickerSheet returns a sheet in which people are chosen for something. */
+/** peoplePickerSheet returns a sheet that passes the selected user IDs to `done`. */
 export const peoplePickerSheet =
   ({ title, action, done, without, back, one }: PickerOptions) =>
   () => {
@@ -58,7 +58,7 @@ export const peoplePickerSheet =
     );
   };
 
-/** PeoplePicker shows children instead of people, if there are any. */
+/** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
 export function PeoplePicker({ chosen, sought, hint, done, without = [], one, children }: PickerProps) {
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(sought.value);
@@ -73,7 +73,7 @@ export function PeoplePicker({ chosen, sought, hint, done, without = [], one, ch
   };
   const keys = (e: KeyboardEvent) => {
     focusList(e);
-    if (e.key !== 'Enter') return; // Enter is for the first one who was found or, with nothing written, for whoever is chosen.
+    if (e.key !== 'Enter') return; // Enter selects the first match, or confirms if the field is empty.
     e.preventDefault();
     if (children || (!words.length && chosen.value.length)) return done();
     if (!words.length || !shown[0]) return;
@@ -146,7 +146,7 @@ function PersonRow({ id, on, toggle }: { id: string; on: boolean; toggle: (id: s
   );
 }
 
-/** useFound finds who has a username, or an id of the app that Kith belongs to. */
+/** useFound looks up users by exact username or user ID, with debouncing. */
 function useFound(sought: string): readonly string[] {
   const found = useSignal<readonly string[]>([]);
   useEffect(() => {

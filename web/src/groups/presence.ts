@@ -1,5 +1,4 @@
-// What an open chat shows of who is in it: how many of a small group are there now, and why
-// the person is not in it any more.
+// Tracks online counts for small groups, and the reason that the user is no longer in a chat.
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -12,14 +11,14 @@ import { dialog, me, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { t } from '../i18n/index.ts';
 
-/** Of a group of so many, everybody's presence is known. */
+/** Maximum group size for showing an online count. */
 const few = 50;
 const others = perConversation<readonly string[]>([]);
 
 /** useOnlineCount keeps memberCountLabel up to date while a chat is open. */
 export function useOnlineCount(d: Dialog) {
   useEffect(() => {
-    const timer = setTimeout(() => void lookAround(d).catch(() => {}), 300); // Not while somebody leafs through the chats.
+    const timer = setTimeout(() => void lookAround(d).catch(() => {}), 300); // The delay skips chats that the user only flips past.
     return () => clearTimeout(timer);
   }, [d.conversation_id, d.info?.members, connected.value]);
 }
@@ -34,17 +33,17 @@ async function lookAround({ conversation_id = 0, info }: Dialog) {
   subscribePresence(conversation_id, there.value);
 }
 
-/** memberCountLabel says how many people are in a group or channel and, if it is known, how many are there now. */
+/** memberCountLabel returns a label such as "12 members, 3 online". */
 export function memberCountLabel(d: Dialog): string {
   const members = d.info?.members ?? 0;
   if (d.info?.type === 'CHANNEL') return t.subscribers(members);
   if (d.info?.page_of)
     return t.followers(d.info.role === 'OWNER' ? members - 1 : (person(d.info.page_of).followers ?? 0));
   const there = others(d.conversation_id!).value.filter((id) => person(id).presence?.online).length;
-  return there ? t.membersThere(members, there + 1) : t.members(members); // The person on this page is there, too.
+  return there ? t.membersThere(members, there + 1) : t.members(members); // Add 1 for the current user.
 }
 
-/** Departure is why the person is no longer in a chat in which they were. */
+/** Departure records why the user is no longer in a chat. If `unsaid` is set, no explanation is shown. */
 export interface Departure {
   name: string;
   why: 'removed' | 'dissolved' | 'left';

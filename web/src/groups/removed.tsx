@@ -1,4 +1,4 @@
-// Whom an admin has removed: they cannot come back by themselves.
+// Lists banned users and lets moderators unban them.
 
 import { call } from '../api/socket.ts';
 import type { BannedUser } from '../api/types.gen.ts';

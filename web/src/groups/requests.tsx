@@ -1,4 +1,4 @@
-// Who has asked to join, for those who decide.
+// Lists pending join requests for moderators.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -14,7 +14,10 @@ import { formatShortTime, t } from '../i18n/all.ts';
 import { askBan } from './moderation.tsx';
 import { strings } from './strings.ts';
 
-/** JoinRequests has one page. The next ones come as these are decided: each change brings a new group. */
+/**
+ * JoinRequests shows the first page of requests. Each decision updates `group`, which refetches the page
+ * and brings in the remaining requests.
+ */
 export function JoinRequests({ group }: { group: GetGroupResponse }) {
   const conversation_id = group.conversation_id!;
   const items = useSignal<readonly JoinRequestItem[] | undefined>(undefined);

@@ -1,4 +1,4 @@
-// Why somebody with a role or a restriction cannot write, and until when.
+// Explains why a role or restriction prevents the user from sending messages, and for how long.
 
 import { rank, type Dialog } from '../store/dialog.ts';
 import { formatFutureTime, t } from '../i18n/index.ts';

@@ -1,4 +1,4 @@
-// What ranks and roles let people do, for showing it before the server is asked. These functions change nothing.
+// Pure functions that mirror the server's permission rules for display in the UI.
 
 import type { CustomRole, GetGroupResponse, GroupMember, Permissions } from '../api/types.gen.ts';
 import { rank } from '../store/dialog.ts';
@@ -30,7 +30,7 @@ export type Right = (typeof allRights)[number];
 
 const ofTribes: Right[] = ['COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'];
 
-/** applicableRights leaves out what means nothing in a conversation. */
+/** applicableRights filters out tribe-only rights unless the conversation is a tribe. */
 export const applicableRights = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) =>
   rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
 
@@ -42,7 +42,7 @@ function byRank(p: Permissions, of: 'MEMBER' | 'ADMIN', right: Right): boolean {
   return of === 'ADMIN' || (!moderates(right) && !p.withheld?.includes(right));
 }
 
-/** difference is what somebody of a rank gains and loses if their role changes. */
+/** difference returns the rights that a user of rank `of` gains and loses when their custom role changes. */
 export function difference(p: Permissions, of: 'MEMBER' | 'ADMIN', from: CustomRole, to: CustomRole) {
   const can = (role: CustomRole, right: Right) =>
     (byRank(p, of, right) || Boolean(role.allows?.includes(right))) && !role.denies?.includes(right);
@@ -55,7 +55,10 @@ export function difference(p: Permissions, of: 'MEMBER' | 'ADMIN', from: CustomR
 export const rolesOf = (group: GetGroupResponse | undefined, m: GroupMember) =>
   group?.roles?.filter((r) => m.roles?.includes(r.id!)) ?? [];
 
-/** outranks is the server's rule: the owner, then admins, then moderators, then all others. */
+/**
+ * outranks reports whether the current user ranks above `them`. As on the server, the order is owner,
+ * admin, moderator, member.
+ */
 export function outranks(group: GetGroupResponse, them: GroupMember): boolean {
   const standing = (m: GroupMember) =>
     rank[m.role ?? 'MEMBER'] +

@@ -1,4 +1,4 @@
-// Custom roles: what each allows and denies, and what a change does to those who have it.
+// The list and editor for custom roles.
 
 import { useSignal } from '@preact/signals';
 import type { CustomRole, GetGroupResponse } from '../api/types.gen.ts';
@@ -122,7 +122,10 @@ function Editor({ group, old }: { group: GetGroupResponse; old: CustomRole }) {
   );
 }
 
-/** ChangePreview says what saving would change. A role allows the subscribers of a channel nothing. */
+/**
+ * ChangePreview lists the rights that holders of the role would gain or lose. Roles cannot grant rights to
+ * channel subscribers.
+ */
 function ChangePreview({
   group,
   from,

@@ -1,4 +1,4 @@
-// How a group or channel works: what its members may do, and who becomes one. Admins decide.
+// Admin settings for member permissions and join rules.
 
 import type { Signal } from '@preact/signals';
 import type { GetGroupResponse, Role } from '../api/types.gen.ts';

@@ -1,4 +1,4 @@
-// The strings of roles, requests, links and the admin log. They are loaded with their screens, in the language of the page.
+// Lazy-loaded strings for roles, join requests, invite links and the admin log, in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import './moderation.css';

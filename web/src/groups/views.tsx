@@ -1,4 +1,4 @@
-// How many subscribers have had a post of a channel on their screen.
+// View counts of channel posts.
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
@@ -8,10 +8,10 @@ import { formatNumber, t } from '../i18n/index.ts';
 
 const known = perConversation<ReadonlyMap<number, number>>(new Map());
 
-/** wanted are the posts that have come onto the page and are asked for together. */
+/** Seqs of the posts to include in the next batched request, by conversation. */
 const wanted = new Map<number, Set<number>>();
 
-/** One request may be about so many posts, so far apart in the log. */
+/** Server limits per request: the number of posts, and the distance between their seqs. */
 const most = 100;
 const span = 1024;
 
@@ -40,12 +40,12 @@ async function ask(conversation_id: number) {
   }
 }
 
-/** refreshViewCounts follows what was viewed now. */
+/** refreshViewCounts refetches the counts of the most recently loaded posts. */
 export const refreshViewCounts = (conversation: number) => {
   for (const seq of [...known(conversation).value.keys()].slice(-most)) want(conversation, seq);
 };
 
-/** Views has its place before the number is known, so that nothing moves. */
+/** Views shows a post's view count. It reserves space while loading to avoid a layout shift. */
 export function Views({ conversation, seq }: { conversation: number; seq: number }) {
   useEffect(() => want(conversation, seq), [conversation, seq]);
   const n = known(conversation).value.get(seq);

@@ -1,5 +1,4 @@
-// All words: those of the first load, and those of the screens that are loaded later. These
-// screens import `t` from here.
+// Combines the initial and lazy-loaded strings. Lazy-loaded screens import `t` from this module.
 
 import { registerStrings, type Language } from './index.ts';
 import type { Text } from './en.ts';

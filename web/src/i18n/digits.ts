@@ -1,4 +1,4 @@
-// Reads phone numbers and codes as people type or paste them.
+// Normalizes typed or pasted phone numbers and verification codes.
 
 const isDigit = (codePoint: number) => /\p{Nd}/u.test(String.fromCodePoint(codePoint));
 

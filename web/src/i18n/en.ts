@@ -1,23 +1,23 @@
-// English, and what the other languages must have: their type is this one's.
+// English strings for the initial bundle. They define the type that every translation must match.
 
 import { plural } from './plural.ts';
 
 const names = (list: string[]) => (list.length < 3 ? list.join(' and ') : `${list.slice(0, 2).join(', ')} and others`);
 
 export const en = {
-  // The frame
+  // App shell
   chats: 'Chats',
   tribes: 'Tribes',
   people: 'People',
   ask: 'Ask',
   nearby: 'Nearby',
-  shownNearby: 'you are shown',
+  shownNearby: 'you’re visible',
   settings: 'Settings',
   yourProfile: (name: string) => `${name}, your profile`,
-  offline: 'Offline.',
-  waiting: plural('en', { one: '# message is waiting.', other: '# messages are waiting.' }),
-  notLoaded: 'This page could not be loaded',
-  notLoadedWhy: 'Check the connection, then open it again.',
+  offline: 'You’re offline.',
+  waiting: plural('en', { one: '# message waiting to send.', other: '# messages waiting to send.' }),
+  notLoaded: 'Couldn’t load this page',
+  notLoadedWhy: 'Check your connection and try again.',
   back: 'Back',
   close: 'Close',
   cancel: 'Cancel',
@@ -27,7 +27,7 @@ export const en = {
   today: 'Today',
   yesterday: 'Yesterday',
 
-  // The list of chats
+  // Chat list
   archive: 'Archive',
   requests: 'Requests',
   newChat: 'New chat, group or channel',
@@ -37,14 +37,14 @@ export const en = {
   remindMe: 'Remind me',
   searchHere: 'Search in this chat',
   endSearch: 'Close search',
-  whichChats: 'Which chats',
+  whichChats: 'Filter chats',
   kinds: { all: 'All', unread: 'Unread', people: 'People', groups: 'Groups', channels: 'Channels' },
   noChats: 'No chats yet',
-  noChatsYet: 'Write to somebody by their username, or start a group.',
+  noChatsYet: 'Message someone by username or create a group.',
   marks: { ASSISTANT: 'assistant', VERIFIED: 'verified', STAFF: 'staff', SCAM: 'scam', FAKE: 'fake' },
-  nothingFound: 'Nothing found',
+  nothingFound: 'No results',
   unnamed: 'Unnamed',
-  mentioned: 'You are mentioned',
+  mentioned: 'You were mentioned',
   muted: 'muted',
   unreadWord: 'unread',
   draft: 'Draft:',
@@ -53,7 +53,7 @@ export const en = {
   you: 'You',
   typing: 'typing…',
   areTyping: (list: string[]) => (list.length === 1 ? `${list[0]} is typing` : `${names(list)} are typing`),
-  whatToDo: 'What to do with this chat',
+  whatToDo: 'Chat options',
   pin: 'Pin',
   unpin: 'Unpin',
   mute: 'Mute',
@@ -61,8 +61,8 @@ export const en = {
   markRead: 'Mark as read',
   markUnread: 'Mark as unread',
   toArchive: 'Archive',
-  unarchive: 'Move back to chats',
-  clear: 'Delete all messages',
+  unarchive: 'Unarchive',
+  clear: 'Clear history',
   block: 'Block',
   unblock: 'Unblock',
 
@@ -71,8 +71,8 @@ export const en = {
   deletedAccount: 'Deleted account',
   profileOf: (name: string) => `Profile of ${name}`,
 
-  // A chat
-  chooseChat: 'Choose a chat',
+  // Chat screen
+  chooseChat: 'Select a chat',
   backToChats: 'Back to chats',
   members: plural('en', { one: '# member', other: '# members' }),
   subscribers: plural('en', { one: '# subscriber', other: '# subscribers' }),
@@ -88,17 +88,17 @@ export const en = {
     LONG_AGO: 'last seen a long time ago',
   },
   viewed: 'views',
-  isOnMap: 'This group is on the map: strangers can find it and join',
-  isProtected: 'Protected: messages cannot be forwarded from here',
-  deletesItself: 'deletes itself',
-  deletesAfter: (time: string) => `New messages delete themselves after ${time}`,
-  onlyAdmins: 'Only admins can write here',
+  isOnMap: 'This group is on the map. Anyone can find and join it',
+  isProtected: 'Forwarding is restricted in this chat',
+  deletesItself: 'disappearing message',
+  deletesAfter: (time: string) => `New messages disappear after ${time}`,
+  onlyAdmins: 'Only admins can send messages',
   pinned: 'Pinned',
   messages: 'Messages',
   newMessages: plural('en', { one: '# new message', other: '# new messages' }),
-  toNewest: 'To the newest message',
+  toNewest: 'Go to latest message',
 
-  // A new chat, group or channel
+  // New chat
   newChatTitle: 'New chat',
 
   // Messages
@@ -108,28 +108,28 @@ export const en = {
   sent: 'sent',
   read: 'read',
   notSent: 'Not sent. Try again',
-  mayBeSent: 'No answer came for a day. Check whether it has arrived before you try again.',
+  mayBeSent: 'This may have been sent already. Check before retrying.',
   tryAgain: 'Try again',
   discard: 'Discard',
   edited: 'edited',
   editing: 'Edit message',
   replyTo: (name: string) => `Reply to ${name}`,
   you_: 'You',
-  goToAnswered: 'Go to the message that this answers',
-  messageMenu: 'What to do with this message',
+  goToAnswered: 'Go to original message',
+  messageMenu: 'Message options',
   reply: 'Reply',
   edit: 'Edit',
   report: 'Report',
-  removeAuthor: 'Remove the author',
+  removeAuthor: 'Remove sender',
   deleteForMe: 'Delete for me',
   deleteForAll: 'Delete for everyone',
   deleteForAllAsk: 'Delete for everyone?',
-  deleteForAllSays: 'The message disappears from all devices, and from where it was forwarded. This cannot be undone.',
+  deleteForAllSays: 'This also deletes forwarded copies and can’t be undone.',
   deleted: 'Deleted message',
-  willBeDeleted: 'Will be deleted when you are online',
-  cannotSee: 'You cannot see this message',
-  newer: 'Update Kith to see this',
-  generated: 'generated',
+  willBeDeleted: 'Will be deleted when you’re online',
+  cannotSee: 'Message unavailable',
+  newer: 'Update Kith to view this message',
+  generated: 'AI-generated',
   noAnswer: 'No answer',
   forwarded: 'Forwarded',
   forwardedFrom: (name: string) => `Forwarded from ${name}`,
@@ -140,8 +140,8 @@ export const en = {
   // Files and polls
   add: 'Add',
   photoOrVideo: 'Photo or video',
-  record: 'Record your voice',
-  dropHere: 'Drop files here to send them',
+  record: 'Record voice message',
+  dropHere: 'Drop files to send',
   sendOriginal: 'Send original',
   files: 'Files',
   event: 'Event',
@@ -149,41 +149,41 @@ export const en = {
   anonymousPoll: 'Anonymous poll',
   quiz: 'Quiz',
   anonymousQuiz: 'Anonymous quiz',
-  severalAnswers: 'Several answers',
-  rightAnswer: 'right answer',
+  severalAnswers: 'Multiple answers',
+  rightAnswer: 'correct answer',
   votes: plural('en', { one: '# vote', other: '# votes' }),
   noVotes: 'No votes yet',
   pollClosed: 'Closed',
   closesAt: (when: string) => `Closes ${when}`,
   closePoll: 'Close poll',
 
-  // Who did something with a message
-  who: { votes: 'Who voted for what', reactions: 'Reactions', reads: 'Who has read this' },
+  // Voter, reaction and reader lists
+  who: { votes: 'Poll results', reactions: 'Reactions', reads: 'Read by' },
 
   // Emoji
   emoji: 'Emoji',
   moreEmoji: 'More emoji',
 
-  // Several messages
+  // Message selection
   select: 'Select',
   chosen: plural('en', { one: '# selected', other: '# selected' }),
   delete: 'Delete',
   translate: 'Translate',
-  transcribe: 'Show as text',
-  originalOnly: 'Original only',
+  transcribe: 'Transcribe',
+  originalOnly: 'Show original',
   forward: 'Forward',
 
   // Pinned messages
   allPinned: (n: number) => `All ${n}`,
 
-  // Messages that are sent later
+  // Scheduled messages
   scheduled: plural('en', { one: '# scheduled', other: '# scheduled' }),
-  mentionWhom: 'Mention whom',
+  mentionWhom: 'Mention someone',
 
-  // What a message is
+  // Content types
   post: 'Post',
   photo: 'Photo',
-  photoOnce: 'Photo that opens once',
+  photoOnce: 'View-once photo',
   album: 'Album',
   video: 'Video',
   voice: 'Voice message',

@@ -1,6 +1,5 @@
-// The words of the first load, in the person's language. `t` is read when something is drawn:
-// after a change of language everything is drawn again. Screens that are loaded later import
-// all.ts instead.
+// Localized strings and formatters for the initial bundle. Read `t` during rendering, because a language
+// change replaces it and rerenders the app. Lazy-loaded screens import all.ts instead.
 
 import { signal } from '@preact/signals';
 import { serverNow } from '../store/time.ts';
@@ -17,7 +16,7 @@ const words: Record<Language, () => Promise<Text>> = {
   zh: async () => (await import('./zh.ts')).zh,
 };
 
-/** language is the one on the screen. */
+/** language is the current UI language. */
 export const language = signal<Language>('en');
 
 const place = 'kith-language';
@@ -25,13 +24,13 @@ const place = 'kith-language';
 type StringsLoader = (next: Language, first: Text) => Promise<unknown>;
 const later = new Set<StringsLoader>();
 
-/** registerStrings loads the words of screens that are not part of the first load: now, and whenever the language changes. */
+/** registerStrings runs a loader for lazy-loaded strings now and on every language change. */
 export function registerStrings(load: StringsLoader) {
   later.add(load);
   return load(language.value, t);
 }
 
-/** setLanguage changes the language, and remembers it on this device. */
+/** setLanguage switches the UI language and saves the choice on this device. */
 export async function setLanguage(next: Language) {
   const first = await words[next]();
   await Promise.all([...later].map((load) => load(next, first)));
@@ -41,17 +40,17 @@ export async function setLanguage(next: Language) {
   try {
     localStorage.setItem(place, next);
   } catch {
-    /* The browser's language is used next time. */
+    /* Storage is blocked; the next load uses the browser's language. */
   }
 }
 
-/** preferredLanguage is the language that was chosen here, or the first of the browser's that Kith speaks. */
+/** preferredLanguage returns the saved language, else the first supported browser language, else English. */
 export function preferredLanguage(): Language {
   let chosen: string | null = null;
   try {
     chosen = localStorage.getItem(place);
   } catch {
-    /* Without storage it was not chosen. */
+    /* Storage is blocked; use the browser's language. */
   }
   const known = (l: string | null): l is Language => l !== null && l in languages;
   return [chosen, ...navigator.languages.map((l) => l.split('-')[0]!)].find(known) ?? 'en';
@@ -59,7 +58,10 @@ export function preferredLanguage(): Language {
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** cachedFormatter keeps a formatter for each name, because making one is slow. */
+/**
+ * cachedFormatter formats a timestamp. It caches formatters by language and `name`, because they are slow
+ * to construct.
+ */
 export function cachedFormatter(at: number, name: string, options: Intl.DateTimeFormatOptions): string {
   const key = language.value + name;
   let f = formats.get(key);
@@ -70,10 +72,10 @@ export function cachedFormatter(at: number, name: string, options: Intl.DateTime
 const day = (at: number) => new Date(at).setHours(0, 0, 0, 0);
 export const sameDay = (a: number, b: number) => day(a) === day(b);
 
-/** formatTime says when, within a day. */
+/** formatTime returns the time of day, such as "14:05". */
 export const formatTime = (at: number) => cachedFormatter(at, 'clock', { hour: '2-digit', minute: '2-digit' });
 
-/** formatDate says which day, with the year if it is another one. */
+/** formatDate returns "Today", "Yesterday" or a long date. The current year is omitted. */
 export function formatDate(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days === 0) return t.today;
@@ -83,7 +85,10 @@ export function formatDate(at: number): string {
     : cachedFormatter(at, 'year', { day: 'numeric', month: 'long', year: 'numeric' });
 }
 
-/** formatShortTime says when in a list: the time, the day of the week, or the date. */
+/**
+ * formatShortTime returns a compact timestamp for lists: the time for today, the weekday for the past
+ * week, and otherwise the date.
+ */
 export function formatShortTime(at: number): string {
   const days = Math.round((day(serverNow()) - day(at)) / 86_400_000);
   if (days <= 0) return formatTime(at);
@@ -92,13 +97,13 @@ export function formatShortTime(at: number): string {
     : cachedFormatter(at, 'short', { day: 'numeric', month: 'short' });
 }
 
-/** formatShortDate is like brief, with the year if it is another one. */
+/** formatShortDate is like formatShortTime, but includes the year for dates outside the current year. */
 export const formatShortDate = (at: number) =>
   new Date(at).getFullYear() === new Date(serverNow()).getFullYear()
     ? formatShortTime(at)
     : cachedFormatter(at, 'dated', { day: 'numeric', month: 'short', year: 'numeric' });
 
-/** formatFutureTime says when something is going to happen. */
+/** formatFutureTime formats an upcoming time, adding the weekday or date unless it is today. */
 export function formatFutureTime(at: number): string {
   const days = Math.round((day(at) - day(serverNow())) / 86_400_000);
   if (days <= 0) return formatTime(at);
@@ -108,7 +113,7 @@ export function formatFutureTime(at: number): string {
     : cachedFormatter(at, 'far ahead', { day: 'numeric', month: 'short', ...time });
 }
 
-/** formatRelative says after how long: in 3 days. */
+/** formatRelative formats a delay in hours or days, such as "in 3 days". */
 export function formatRelative(seconds: number): string {
   const hours = Math.round(seconds / 3600);
   return new Intl.RelativeTimeFormat(language.value, { numeric: 'always' }).format(
@@ -117,7 +122,7 @@ export function formatRelative(seconds: number): string {
   );
 }
 
-/** formatDuration says how long: 7 days, 1 year. */
+/** formatDuration formats whole seconds in the largest exact unit, such as "7 days" or "1 year". */
 export function formatDuration(seconds: number): string {
   const units = [
     ['year', 365 * 86_400],
@@ -130,23 +135,26 @@ export function formatDuration(seconds: number): string {
   return new Intl.NumberFormat(language.value, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / length);
 }
 
-/** formatMonths says how many: 6 months. */
+/** formatMonths returns a label such as "6 months". */
 export const formatMonths = (n: number) =>
   new Intl.NumberFormat(language.value, { style: 'unit', unit: 'month', unitDisplay: 'long' }).format(n);
 
-/** formatDateTime says the day and the time. */
+/** formatDateTime returns a label such as "Yesterday, 14:05". */
 export const formatDateTime = (at: number) => `${formatDate(at)}, ${formatTime(at)}`;
 
-/** formatList joins names as the language does: a, b and c. As a `unit` they are only separated, which Russian would do by spaces. */
+/**
+ * formatList joins names, as in "a, b, and c". Type `unit` gives "a, b, c"; it uses Intl's narrow style,
+ * because Russian unit lists have no commas.
+ */
 export const formatList = (names: string[], type: Intl.ListFormatType = 'conjunction') =>
   new Intl.ListFormat(language.value, type === 'unit' ? { style: 'narrow' } : { type }).format(names);
 
-/** formatBytes says how much that is, in the units of the server's limits. */
+/** formatBytes formats a size in KiB, MiB or GiB, matching the units of the server's limits. */
 export function formatBytes(n: number): string {
   const unit = n < 2 ** 20 ? 0 : n < 2 ** 30 ? 1 : 2;
   const many = n && Math.max(n / 1024 ** (unit + 1), 0.1);
   return `${many.toLocaleString(language.value, { maximumFractionDigits: many < 10 ? 1 : 0 })} ${t.byteUnits[unit]}`;
 }
 
-/** formatNumber writes large numbers with separators. */
+/** formatNumber formats a number with localized thousands separators. */
 export const formatNumber = (n: number) => n.toLocaleString(language.value);

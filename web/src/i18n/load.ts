@@ -1,8 +1,12 @@
-// Screens that are loaded later have words of their own: i18n/en.ts beside them exports `en`, and so on.
+// Loads per-feature strings. Each lazy-loaded feature has an i18n directory with one module per language;
+// for example, en.ts exports `en`.
 
 import { registerStrings, type Language } from './index.ts';
 
-/** loadStrings returns words that are always in the language of the page. Like `t`, they are read when something is drawn. */
+/**
+ * loadStrings returns a strings object that is updated in place when the language changes. As with `t`,
+ * read it during rendering.
+ */
 export async function loadStrings<Words extends object>(
   load: (language: Language) => Promise<Record<Language, Words>>,
 ): Promise<Words> {

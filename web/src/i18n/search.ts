@@ -2,7 +2,10 @@
 
 import { signal } from '@preact/signals';
 
-/** Small kana; Arabic, Persian and Urdu alef, kaf, yeh and heh; Hebrew and Greek final letters; undecomposed Latin. */
+/**
+ * Letters that fold to the same index in baseLetters: small kana, Arabic-script variants of alef, kaf, yeh
+ * and heh, Hebrew and Greek final forms, and Latin letters that NFKD does not decompose.
+ */
 const variants =
   'ぁぃぅぇぉっゃゅょゎゕゖ\u0671\u06a9\u06aa\u0649\u06cc\u06d2\u0629\u06be\u06c1\u06c3\u06d5\u05da\u05dd\u05df\u05e3\u05e5ςıłøđ';
 const baseLetters =
@@ -28,7 +31,10 @@ function asciiDigit(digit: string): string {
 
 const han = /\p{sc=Han}/gu;
 
-/** The table of Chinese variants is large, so the first Chinese query loads it. Lists then render again. */
+/**
+ * Maps traditional to simplified Chinese. The table is large, so it loads on the first Chinese query, and
+ * the signal then rerenders the lists.
+ */
 const simplified = signal<Record<string, string>>({});
 let loading: Promise<void> | undefined;
 
@@ -37,7 +43,10 @@ async function loadSimplified() {
   simplified.value = Object.fromEntries(pairs.map((pair) => [...pair]));
 }
 
-/** foldHan unifies traditional and simplified Chinese. Do not cache its result. */
+/**
+ * foldHan converts traditional Chinese to simplified. Do not cache the result, because it changes once the
+ * table loads.
+ */
 export const foldHan = (text: string) => text.replace(han, (c) => simplified.value[c] ?? c);
 
 export const foldName = (name: string) => foldHan(foldText(name));
@@ -52,5 +61,5 @@ export function wordsOf(query: string): string[] {
 
 export const hasAll = (name: string, words: readonly string[]) => words.every((word) => foldName(name).includes(word));
 
-/** debounceMs is how long somebody stops typing before the server is asked, in ms. */
+/** debounceMs is the delay between the last keystroke and a search request. */
 export const debounceMs = 250;

@@ -1,4 +1,4 @@
-// What can be done with a message.
+// The message context menu and its permission checks.
 
 import { moderates, rank, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
@@ -23,12 +23,12 @@ import { isOver, isPoll, pollState } from './polls.ts';
 import { hasReactions, react } from './reactions.tsx';
 import { openParticipants } from './open-participants.ts';
 
-/** quick are the reactions that are one tap away. */
+/** The quick reactions at the top of the menu. */
 const quick = ['👍', '❤️', '😂', '😮', '😢', '🙏'];
 
 type Permission = 'send' | 'invite' | 'change_info' | 'pin';
 
-/** may says whether the person may do something in a conversation. */
+/** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
   if (d.peer) return d.side !== 'CLOSED';
   if (d.info?.custom_rights)
@@ -149,26 +149,26 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   );
 }
 
-/** The server tells authors who has read their messages in groups of so many, for so long. */
+/** Server limits on group size and message age (in ms) for listing who read a message. */
 const readersAmong = 100;
 const readersFor = 7 * 24 * 3_600_000;
 
 const tellsReaders = (d: Dialog, { by, at }: Message) =>
   by === me.value && d.info?.type === 'GROUP' && (d.info.members ?? 0) <= readersAmong && Date.now() - at < readersFor;
 
-/** closable says whether the person can end a poll: their own, or as an admin any. */
+/** closable reports whether the user can close a poll, either as its author or as a moderator. */
 function closable(d: Dialog, message: Message): boolean {
   const poll = isPoll(message.body) && pollState(d.conversation_id!, message.seq);
   return Boolean(poll && !isOver(poll) && (message.by === me.value || (!d.peer && moderates(d, 'DELETE_MESSAGES'))));
 }
 
-/** focusLog keeps the keyboard in the chat when what had the focus disappears. */
+/** focusLog focuses the message list. Call it when the focused message is removed. */
 export const focusLog = () => document.querySelector<HTMLElement>('[role=log]')?.focus({ preventScroll: true });
 
-/** remove deletes messages for the person alone, on all their devices. */
+/** remove deletes messages for the current user only, on all their devices. */
 export function remove(conversation: number, seqs: number[]) {
   const there = log(conversation);
-  setTimeout(focusLog); // After a menu has given the focus back to what is gone.
+  setTimeout(focusLog); // Deferred, because the closing menu first restores focus to the deleted message.
   there.value = without(there.value, seqs);
   void enqueue('Messages.Delete', { conversation_id: conversation, seqs });
 }

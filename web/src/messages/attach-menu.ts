@@ -1,4 +1,4 @@
-// What can be put into a conversation besides words.
+// The composer's attachment menu.
 
 import { h } from 'preact';
 import type { Dialog } from '../store/dialog.ts';

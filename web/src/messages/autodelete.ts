@@ -1,4 +1,4 @@
-// After how many seconds the new messages of a conversation delete themselves.
+// Tracks each conversation's disappearing messages timer.
 
 import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
@@ -10,7 +10,10 @@ import { onEvent } from '../store/sync.ts';
 
 const keyOf = (conversation: number) => `timer:${conversation}`;
 
-/** useAutoDelete keeps the time up to date. 0: never; undefined: the server has not said it yet. */
+/**
+ * useAutoDelete returns a signal with the timer in seconds. It is 0 if the timer is off, and undefined
+ * until loaded.
+ */
 export function useAutoDelete(conversation_id: number) {
   const seconds = autoDelete(conversation_id);
   const least = shortestAutoDelete(conversation_id);
@@ -33,11 +36,12 @@ export function useAutoDelete(conversation_id: number) {
           seconds.value = r.seconds ?? 0;
         },
         () => {},
-      ); // The next connection asks again.
+      ); // Retried on reconnect.
     ask();
     return onEvent((event) => {
-      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) throttled(ask); // An older answer may be on its way.
-      // A closed side hears of no change. The screen opens it at once, but the conversation answers only after this event.
+      if (event.type === 'AutoDeleteChanged' && event.conversation === conversation_id) throttled(ask); // Refetch, in case a stale reply is in flight.
+      // A blocked chat receives no timer events, so refetch after unblocking. The UI unblocks
+      // optimistically, but the query succeeds only after DialogJoined.
       if (event.type === 'DialogJoined' && event.body.conversation_id === conversation_id) ask();
     });
   }, [conversation_id, connected.value]);

@@ -1,4 +1,4 @@
-// One message on the screen.
+// Renders a message bubble.
 
 import { connected as online } from '../api/socket.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
@@ -50,7 +50,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       </div>
     );
   }
-  const trusted = d.side !== 'ASKED'; // Nothing that a stranger sends is loaded before the person accepts it.
+  const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
   const imageUrl = trusted ? bundledImageOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
   const Generated = body.generated && answersModule()?.GeneratedMessage;
@@ -152,7 +152,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
 const place = () => import('../location/message.tsx');
 const shared = () => import('../tribes/shared-post.tsx');
 
-/** opens are the ways to the menu of a message, besides its button. */
+/** opens returns the handlers that open a message's menu on right-click or Enter. */
 const opens = (menu: (e: Event) => void) => ({
   onContextMenu: menu,
   onKeyDown(e: KeyboardEvent) {
@@ -160,13 +160,13 @@ const opens = (menu: (e: Event) => void) => ({
   },
 });
 
-/** bundledImageOf returns the address of an image that comes with the page. */
+/** bundledImageOf returns the URL of a message's image if that image ships with the app. */
 function bundledImageOf(message: Message['body']): string | undefined {
   const ref = message.content?.image?.media?.ref;
   return isBundledImage(ref) ? ref : undefined;
 }
 
-/** Content shows what a message says, by its type. */
+/** Content renders a bundled image or text, and falls back to a one-line preview for other content. */
 function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: string }) {
   const text = message.content?.text;
   if (imageUrl)
@@ -181,7 +181,7 @@ function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: s
   return text ? <MessageText said={text} /> : <span class="words soft">{previewText(message)}</span>;
 }
 
-/** Quote leads to the message that is answered. */
+/** Quote previews and links to the message being replied to. */
 export function Quote({ conversation, message }: { conversation: number; message: Message['body'] }) {
   const seq = message.reply_to!;
   const original = find(log(conversation).value, seq);
@@ -206,11 +206,11 @@ export function Quote({ conversation, message }: { conversation: number; message
   );
 }
 
-/** excerpt is a part of a text, which shows where something is left out. */
+/** excerpt returns a substring, with an ellipsis at each end where text was cut. */
 const excerpt = (text: string, from: number, length: number) =>
   `${from ? '…' : ''}${text.slice(from, from + length)}${from + length < text.length ? '…' : ''}`;
 
-/** UnsentMessage is a message that the server does not have yet, or does not want. */
+/** UnsentMessage renders a pending or failed message. */
 export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'> }) {
   const { content, reply } = sending.request;
   const { refused, held, parts } = sending;

@@ -1,4 +1,4 @@
-// Where the person writes. What was begun stays: here, and as a draft on their other devices.
+// The message composer. Unsent text is saved as a draft and synced to the user's other devices.
 
 import { batch, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -31,10 +31,10 @@ interface ComposerState extends RichText {
   edits?: Message;
 }
 
-/** editing is a message that the person changes. Their draft waits behind it. */
+/** The edit in progress. The draft is kept separately and reappears when the edit ends. */
 const editing = perConversation<ComposerState | undefined>(undefined);
 
-/** distant is the message that they answer, if it is older than the newest part of the log. */
+/** The message being replied to, if it is too old to be in the cached log. */
 const distant = perConversation<Message | undefined>(undefined);
 
 onEvent((event) => {
@@ -63,7 +63,7 @@ function fill(conversation: number, { text, marks = [] }: RichText) {
 
 const focus = () => document.getElementById('write')?.focus();
 
-/** replyTo makes what is written next an answer to a message. */
+/** replyTo starts a reply to a message and focuses the composer. */
 export function replyTo(conversation: number, message: Message) {
   editing(conversation).value = undefined;
   distant(conversation).value = find(log(conversation).value, message.seq) ? undefined : message;
@@ -71,7 +71,7 @@ export function replyTo(conversation: number, message: Message) {
   focus();
 }
 
-/** editable says whether the person can change what a message says. */
+/** editable reports whether the user can edit a message. */
 export const editable = ({ by, body, at }: Message) =>
   by === me.value &&
   (Boolean(body.content?.text) || takesCaption(body.content)) &&
@@ -79,7 +79,7 @@ export const editable = ({ by, body, at }: Message) =>
   !isPoll(body) &&
   stillEditable(at);
 
-/** edit puts what a message says back under the person's hands. */
+/** edit loads a message into the composer for editing. */
 export function edit(conversation: number, message: Message) {
   const text = message.body.content?.text;
   editing(conversation).value = {
@@ -90,10 +90,13 @@ export function edit(conversation: number, message: Message) {
   focus();
 }
 
-/** typingPace is how often the others hear that the person is writing. */
+/** Minimum interval between typing notifications, in ms. */
 const typingPace = 3000;
 
-/** AssistantMode makes it a field for questions to an assistant, which are only text. While there is `stop`, it stands in the place of Send. */
+/**
+ * AssistantMode configures a text-only composer for assistant chats. `held` disables sending, and `stop`
+ * replaces the Send button.
+ */
 interface AssistantMode {
   hint: string;
   held: boolean;
@@ -119,7 +122,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     if (comesByKey()) field.current!.focus({ preventScroll: true });
   }, []);
 
-  /** put changes the text for the person, whose caret is then behind the change. */
+  /** put sets the text and caret position programmatically. */
   const put = (next: RichText & { caret: number }) => {
     caret.current = next.caret;
     fill(conversation, next);
@@ -133,13 +136,13 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     fill(conversation, applyInput(written, value, selectionStart));
     if (!value || edits || Date.now() - told.current < typingPace) return;
     told.current = Date.now();
-    call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // A signal may be lost.
+    call('Typing.Type', { conversation_id: conversation }).catch(() => {}); // Typing notifications are best effort.
   };
   const stop = () => {
     if (edits) editing(conversation).value = undefined;
     else setDraft(conversation, { reply_seq: undefined });
   };
-  const ready = (Boolean(text.trim()) && !asks?.held) || takesCaption(edits?.body.content); // A caption can be taken away.
+  const ready = (Boolean(text.trim()) && !asks?.held) || takesCaption(edits?.body.content); // An empty edit removes a caption.
   const submit = (at?: number) => {
     if (!ready) return;
     told.current = 0;
@@ -243,7 +246,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
             class="icon send"
             aria-label={t.record}
             onClick={(e) => {
-              recording.value = e.detail < 2; /* A double click on Send ends here. */
+              recording.value = e.detail < 2; /* Ignore the second click of a double click on Send. */
             }}
           >
             <Icon name="mic" />
@@ -272,11 +275,14 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   );
 }
 
-/** Browsers have a microphone only for pages with TLS and on loopback. */
+/** Whether recording is supported. Browsers expose the microphone only on HTTPS and localhost. */
 const records = Boolean(navigator.mediaDevices && globalThis.MediaRecorder);
 const recorder = () => import('../files/recorder.tsx');
 
-/** comesByKey says whether the person has opened the chat by a key: then they go on by writing, wherever the focus was. */
+/**
+ * comesByKey reports whether the chat appears to have been opened by keyboard, in which case the composer
+ * takes focus.
+ */
 function comesByKey(): boolean {
   const at = document.activeElement;
   return (
@@ -284,17 +290,20 @@ function comesByKey(): boolean {
   );
 }
 
-/** Some browsers make a field as high as what is in it by themselves (field-sizing), without a layout in between. */
+/** Whether the browser can auto-size a textarea in CSS, which avoids a forced layout. */
 const grows = CSS.supports('field-sizing', 'content');
 
-/** grow does it in the others; the style sheet says how high at most. */
+/** grow fits the textarea to its content in browsers without field-sizing. CSS sets the maximum height. */
 function grow(field: HTMLTextAreaElement) {
   if (grows) return;
   field.style.height = 'auto';
   field.style.height = `${field.scrollHeight}px`;
 }
 
-/** send sends what was written, now or at a time. An edit or a time that the server refuses puts it back in the field. */
+/**
+ * send submits a message or edit, or schedules the message if `at` is set. If the server rejects an edit
+ * or a scheduled message, its text is restored to the composer.
+ */
 function send(conversation: number, written: ComposerState, at?: number) {
   const { text, marks, answers, edits } = written;
   const says = (w: RichText): Content => ({
@@ -316,7 +325,7 @@ function send(conversation: number, written: ComposerState, at?: number) {
     void sendLater(conversation, { content, reply, at }).catch(() => {
       const there = draftIn(conversation).text;
       setDraft(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
-      saveDraft(conversation); // The refusal may come long after they have left the chat.
+      saveDraft(conversation); // Save now, because the user may have closed the chat already.
     });
   } else {
     for (const [i, part] of splitIntoMessages({ text, marks }, maxTextLength).entries()) {

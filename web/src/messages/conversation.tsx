@@ -1,4 +1,4 @@
-// An open chat: who it is, what is pinned, the messages, who is typing, and where one writes.
+// The chat screen: header, pinned message, history, typing indicator and composer.
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
@@ -108,13 +108,13 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   );
 }
 
-/** side is loaded for requests and for chats with somebody who is blocked. */
+/** Loads the action bar for message requests and blocked chats. */
 const side = () => import('../people/request-bar.tsx');
 
-/** about says who is there: presence in a direct, how many in a group. */
+/** about returns the header subtitle: the peer's presence or the member count. */
 const about = (d: Dialog) => (d.peer ? presenceLabel(person(d.peer).presence) : memberCountLabel(d));
 
-/** ScheduledButton leads to what the person has written to be sent later. */
+/** ScheduledButton shows the number of scheduled messages and opens their list. */
 function ScheduledButton({ conversation }: { conversation: number }) {
   useEffect(() => {
     if (connected.value) void fetchScheduled(conversation).catch(() => {});

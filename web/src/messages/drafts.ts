@@ -1,12 +1,15 @@
-// What the person has begun to write. The server has it as a draft for all their devices; the page
-// holds only what the server has not acknowledged, so it never writes an old draft over a new one.
+// Message drafts, synced across devices through the server. Only unacknowledged changes are held locally,
+// so an idle tab never overwrites a newer draft.
 
 import type { Draft } from '../api/types.gen.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { pending, enqueue } from '../store/outbox.ts';
 import { updateDialog, dialog } from '../store/state.ts';
 
-/** Longer texts are refused by the server. They are sent as several messages, and until then they are only in the page. */
+/**
+ * maxTextLength is the server's limit for message text. Longer drafts are not synced, and are sent as
+ * multiple messages.
+ */
 export const maxTextLength = 4096;
 
 const begun = perConversation<Draft | undefined>(undefined);
@@ -19,7 +22,7 @@ export function setDraft(conversation: number, what: Draft) {
   begun(conversation).value = { ...draftIn(conversation), ...what };
 }
 
-/** saveDraft tells the server what the person has changed. What it refuses stays in the page. */
+/** saveDraft sends local draft changes to the server. If the server rejects them, the local draft is kept. */
 export function saveDraft(conversation: number) {
   const here = begun(conversation);
   const draft = here.value;
@@ -42,7 +45,7 @@ export function saveDraft(conversation: number) {
   );
 }
 
-// A page that is hidden may be ended without another event.
+// Save drafts when the page is hidden, because the browser may then kill it without notice.
 for (const event of ['visibilitychange', 'pagehide']) {
   addEventListener(event, () => {
     for (const [conversation] of begun.all()) saveDraft(conversation);

@@ -1,5 +1,5 @@
-// Marked parts of a text, which stay where they belong while the person goes on writing.
-// Offsets count UTF-16 units, as the server and JavaScript do.
+// Keeps text entities, such as mentions and formatting, aligned with the text during editing. Offsets are
+// in UTF-16 code units, as on the server.
 
 import type { TextEntity } from '../api/types.gen.ts';
 
@@ -8,7 +8,10 @@ export interface RichText {
   marks?: readonly TextEntity[];
 }
 
-/** replace puts words in the place of a part of a text. A mention goes when its name changes; other marks grow and shrink. */
+/**
+ * replace substitutes `words` for the range [from, to). Mentions that overlap the range are removed; other
+ * entities are shifted or resized.
+ */
 export function replace({ text, marks = [] }: RichText, from: number, to: number, words: string): RichText {
   const by = words.length - (to - from);
   const moved = marks.flatMap((mark) => {
@@ -24,29 +27,32 @@ export function replace({ text, marks = [] }: RichText, from: number, to: number
   return { text: text.slice(0, from) + words + text.slice(to), marks: moved };
 }
 
-/** applyInput is what is written after the field has changed to a text, with the caret where it is now. */
+/** applyInput diffs an input's new value against the old text and updates the entities to match. */
 export function applyInput(written: RichText, text: string, caret: number): RichText {
   const old = written.text;
-  let behind = 0; // What is behind the caret was there before.
+  let behind = 0; // Length of the unchanged suffix after the caret.
   while (behind < text.length - caret && behind < old.length && old.at(-1 - behind) === text.at(-1 - behind)) behind++;
   let before = 0;
   while (before < Math.min(old.length, text.length) - behind && old[before] === text[before]) before++;
   return replace(written, before, old.length - behind, text.slice(before, text.length - behind));
 }
 
-/** trimmed is what is sent: without blanks around it. */
+/** trimmed removes leading and trailing whitespace and adjusts the entities. */
 export function trimmed(written: RichText): RichText {
   const { text } = written;
   const end = replace(written, text.trimEnd().length, text.length, '');
   return replace(end, 0, end.text.length - end.text.trimStart().length, '');
 }
 
-/** splitIntoMessages cuts what is too long for one message: at the end of a line or a word, if there is one. */
+/**
+ * splitIntoMessages splits text into parts of at most `longest` code units, preferably at a line break or
+ * space.
+ */
 export function splitIntoMessages(written: RichText, longest: number): RichText[] {
   const { text } = written;
   if (text.length <= longest) return [written];
   const blank = Math.max(text.lastIndexOf('\n', longest), text.lastIndexOf(' ', longest));
-  const pair = text.codePointAt(longest - 1)! > 0xffff; // A character of two units stays whole.
+  const pair = text.codePointAt(longest - 1)! > 0xffff; // Don't split a surrogate pair.
   const at = blank > longest / 2 ? blank : longest - Number(pair);
   return [
     trimmed(replace(written, at, text.length, '')),
@@ -61,7 +67,10 @@ export function mentionQuery(text: string, caret: number): { from: number; name:
   return { from: match.index, name: match[1]! };
 }
 
-/** insertMention puts a person's name in the place of what was begun, and says where the caret belongs. */
+/**
+ * insertMention replaces a partly typed mention with the user's name, and returns the new text and caret
+ * position.
+ */
 export function insertMention(
   written: RichText,
   from: number,

@@ -1,4 +1,4 @@
-// Where copies of messages are to go: one chat, or several.
+// The sheet for forwarding messages to one or more chats.
 
 import { useSignal } from '@preact/signals';
 import { enqueue } from '../store/outbox.ts';
@@ -24,7 +24,7 @@ export function Forward({ conversation, seqs }: { conversation: number; seqs: nu
   return <ChatPicker title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
 }
 
-/** ChatPicker chooses among the chats in which the person can write. */
+/** ChatPicker is a multi-select list of the chats that the user can send to. */
 export function ChatPicker({
   title,
   action,
@@ -43,7 +43,7 @@ export function ChatPicker({
   };
   const keys = (e: KeyboardEvent) => {
     focusList(e);
-    if (e.key !== 'Enter' || !words.length) return; // Enter chooses the first one that was found; then it forwards.
+    if (e.key !== 'Enter' || !words.length) return; // Enter selects the first match, or submits if the field is empty.
     e.preventDefault();
     if (shown[0]) toggle(shown[0].conversation_id!);
     sought.value = '';

@@ -4,7 +4,7 @@ import type { Message } from '../store/log.ts';
 
 export const forwardable = ({ body: { content } }: Message) => !content?.image?.once && !content?.live;
 
-/** openForward asks where copies of some messages are to go. */
+/** openForward loads and opens the forwarding sheet. */
 export async function openForward(conversation: number, seqs: number[]) {
   const { Forward } = await import('./forward-sheet.tsx');
   openSheet(() => h(Forward, { conversation, seqs }));

@@ -1,5 +1,5 @@
-// The messages of a conversation. The page holds a part of them; while the person scrolls,
-// the part moves, and what they look at stays where it is.
+// The virtualized message list. It renders a sliding window of messages and keeps the scroll position
+// stable as the window moves.
 
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
@@ -38,7 +38,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
   const online = connected.value;
-  void [catchingUp.value, modalCount.value]; // The view settles when these begin and end.
+  void [catchingUp.value, modalCount.value]; // Subscribe, so that changes rerun view.settle().
   useEffect(() => {
     if (online)
       throttled(
@@ -77,7 +77,7 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   );
 }
 
-/** JumpButton is a button that leads up to unread messages, or down to the newest. */
+/** JumpButton scrolls up to the first unread message or down to the latest message. */
 function JumpButton({ to, unread, go }: { to: 'up' | 'down'; unread: number; go: () => void }) {
   return (
     <button class="icon" data-to={to} aria-label={unread ? t.newMessages(unread) : t.toNewest} onClick={go}>
@@ -87,7 +87,7 @@ function JumpButton({ to, unread, go }: { to: 'up' | 'down'; unread: number; go:
   );
 }
 
-/** walk goes from message to message by the arrow keys. */
+/** walk moves focus between messages with the arrow keys. */
 function walk(event: KeyboardEvent) {
   if (moveFocusSideways(event) || event.altKey || (event.key !== 'ArrowUp' && event.key !== 'ArrowDown')) return;
   const items = [...(event.currentTarget as HTMLElement).querySelectorAll<HTMLElement>('[data-item]')];
@@ -102,7 +102,10 @@ function walk(event: KeyboardEvent) {
   event.preventDefault();
 }
 
-/** onTheWay are the messages that the log does not have yet. After a lost connection one may be there before its answer. */
+/**
+ * onTheWay returns the pending messages that are not yet in the log. After a reconnect, a message can
+ * appear in the log before its send is acknowledged.
+ */
 function onTheWay(conversation: number, log: Log): OutboxItem<'Messages.Send'>[] {
   const what = (content?: Content) => content?.text?.text ?? refOf(content);
   const said = (s: OutboxItem<'Messages.Send'>) =>

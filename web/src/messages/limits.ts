@@ -1,4 +1,5 @@
-// For how long the server lets people edit and revoke, so that nothing is offered that it would refuse.
+// Tracks the server's time limits for editing and revoking messages, so that the UI hides actions that
+// would fail.
 
 import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '../api/types.gen.ts';
@@ -9,12 +10,12 @@ import { me } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { serverNow, setTime } from '../store/time.ts';
 
-/** read is when the server has said them, by this device's clock. */
+/** `read` is the device time at which the limits were fetched. */
 type Limits = MessageLimitsResponse & { read?: number };
 
 const unlimited = -1;
 
-/** Until the server has said them once, it decides about the person's own messages. */
+/** Assume no limits until they are fetched. The server enforces them regardless. */
 let limits: Limits = { edit_ms: unlimited, revoke_direct_ms: unlimited, revoke_group_ms: unlimited };
 
 function learn(said: Limits) {
@@ -33,15 +34,15 @@ onEvent(({ type }) => {
       return save('limits', limits);
     },
     () => {},
-  ); // The next connection asks again.
+  ); // Retried on reconnect.
 });
 
 const within = (at: number, ms = 0) => ms === unlimited || (ms > 0 && serverNow() - at <= ms);
 
-/** stillEditable says whether the time to edit a message has not ended. */
+/** stillEditable reports whether a message is within the edit time limit. */
 export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
 
-/** revocable says whether the person can delete a message for everybody. */
+/** revocable reports whether the user can delete a message for everyone. */
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
   if (d.peer)
@@ -53,5 +54,5 @@ export function revocable(d: Dialog, message: Message): boolean {
   return moderates(d, 'DELETE_MESSAGES') || (mine && within(message.at, limits.revoke_group_ms));
 }
 
-/** clearable says whether the person can delete all messages of a chat for both people. */
+/** clearable reports whether the user can clear a direct chat's history for both sides. */
 export const clearable = (d: Dialog) => Boolean(d.peer && !d.side && limits.clear_direct);

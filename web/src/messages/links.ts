@@ -4,11 +4,14 @@
 const linkStart =
   /(?<![a-z0-9@/])(https?:\/\/(?:[\w.:%+~-]+@)?(?:www\.)?|www\.)([\p{L}\p{N}](?:\.?[\p{L}\p{M}\p{N}_-]){0,252}|\[[0-9a-f:.]+\])(?::\d+)?/giu;
 
-/** These end a link. Apostrophes and the Persian zero-width non-joiner do not, because they occur inside words. */
+/**
+ * Characters that end a link. Apostrophes and the Persian zero-width non-joiner are excluded, because they
+ * occur inside words.
+ */
 const delimiter =
   /[\s\p{Cc}\p{Bidi_Control}<>"`—…～〜＂\u200b]|(?![!-~’])[\p{Terminal_Punctuation}\p{Ps}\p{Pe}\p{Pi}\p{Pf}]|(?![!-\u218f])\p{So}/u;
 
-/** These can be inside a link, but not at its end. */
+/** Punctuation that is allowed inside a link but not at its end. */
 const trailing = /[.,;:!?'*([{]|(?![!-~])\p{P}/u;
 
 /** findLinks returns the links of a text, with their ranges in UTF-16 code units. */
@@ -24,8 +27,9 @@ export function findLinks(text: string): { from: number; to: number; url: string
 }
 
 /**
- * hostLength cuts a host where its top-level domain changes script. The text after a link can contain dots, so any
- * label but the first of several may be the top-level domain.
+ * hostLength returns the length of the host, excluding any text in another script that follows it without
+ * a space, as in "example.com很好". That text can contain dots, so every label after the first is checked
+ * for a change of script.
  */
 function hostLength(host: string): number {
   let length = host.indexOf('.') + 1;

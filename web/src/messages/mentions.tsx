@@ -1,4 +1,4 @@
-// Offers the members of a group or tribe to whoever writes an @.
+// Autocomplete for mentions in groups and tribes.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -11,7 +11,7 @@ import { t } from '../i18n/index.ts';
 import { foldName, wordsOf } from '../i18n/search.ts';
 import { mentionQuery, insertMention, type RichText } from './entities.ts';
 
-/** The server does not search members. Of a larger group the first ones are offered, and those that `seek` finds. */
+/** Maximum number of members to load for autocomplete. In larger groups, `seek` finds additional matches. */
 const most = 500;
 const members = perConversation<readonly string[]>([]);
 
@@ -26,10 +26,10 @@ async function ask(conversation: number) {
   members(conversation).value = found;
 }
 
-/** foundAs has the usernames by which people were found. Their cards may not have them. */
+/** Usernames learned from successful lookups, by user ID. A user's card may omit the username. */
 const foundAs = new Map<string, string>();
 
-/** seek finds members among the people whom this device has met, such as the authors on the screen, and by a whole username. */
+/** seek finds members outside the loaded list, by matching cached users and by exact username lookup. */
 async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
   const met = matching(
@@ -45,10 +45,13 @@ async function seek(conversation_id: number, name: string): Promise<string[]> {
   return (found.members ?? []).map((m) => m.user_id!);
 }
 
-/** pause is how long somebody stops typing before the server is asked, in ms. */
+/** Debounce delay for member lookups, in ms. */
 const pause = 300;
 
-/** useMembers returns other members while a name is sought, which may be empty, and asks for them each time. */
+/**
+ * useMembers returns the other members while `sought` is defined, even if empty. It refetches them at the
+ * start of each search.
+ */
 export function useMembers(conversation: number, sought: string | undefined): Person[] {
   const wanted = sought !== undefined;
   const further = useSignal<readonly string[]>([]);
@@ -74,7 +77,7 @@ export function useMembers(conversation: number, sought: string | undefined): Pe
     : [];
 }
 
-/** shown is how many names are offered at a time. */
+/** Maximum number of suggestions. */
 const shown = 6;
 
 /** matching returns the people with a name or username that starts with the query. */
@@ -84,7 +87,7 @@ export function matching(people: readonly Person[], begun: string): Person[] {
   return people.filter((p) => names(p).some((name) => foldName(name).startsWith(word))).slice(0, shown);
 }
 
-/** calledBy is a person's first name, or all of it where others have the same. */
+/** calledBy returns a user's first name, or their full name if the first name is ambiguous. */
 function calledBy(p: Person, all: readonly Person[]): string {
   const first = (of: Person) => of.first_name || nameOf(of);
   return all.some((other) => other.user_id !== p.user_id && first(other) === first(p)) ? nameOf(p) : first(p);
@@ -108,7 +111,7 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
     take(next);
   };
 
-  /** keys says whether a key was for the list. */
+  /** keys handles keyboard navigation in the suggestions, and reports whether it consumed the key. */
   const keys = (e: KeyboardEvent): boolean => {
     if (!found.length) return false;
     if (e.key === 'ArrowDown') at.value = (now + 1) % found.length;
@@ -120,7 +123,7 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
     return true;
   };
 
-  /** moved hears of every change, and of where the caret is. */
+  /** moved must be called whenever the text or the caret position changes. */
   const moved = ({ value, selectionStart }: HTMLTextAreaElement) => {
     if (caret.value !== selectionStart) at.value = 0;
     caret.value = selectionStart;

@@ -1,4 +1,5 @@
-// Messages in turns: what one person says within five minutes stands together, with one face.
+// Groups consecutive messages from one sender under a single avatar, if they are less than 5 minutes
+// apart.
 
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
@@ -14,10 +15,13 @@ import { formatDate, sameDay, t } from '../i18n/index.ts';
 import { Bubble, UnsentMessage } from './bubble.tsx';
 
 const pause = 5 * 60_000;
-/** So many new messages are more than a screen, and worth summing up. */
+/** Minimum number of unread messages for offering a summary. This is more than fits on one screen. */
 const many = 12;
 
-/** UnreadRange is what was new when the chat was opened. It is marked until the chat is left. */
+/**
+ * UnreadRange describes the messages that were unread when the chat was opened. Their divider stays until
+ * the chat is closed.
+ */
 export interface UnreadRange {
   after: number;
   count: number;
@@ -31,7 +35,8 @@ interface Props {
 }
 
 export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
-  // Each event changes the dialog. A message is only drawn again if something changes that it shows.
+  // Every event replaces the dialog. Memoize it, so that bubbles rerender only when a field that they use
+  // changes.
   const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
   const through = readThrough(dialog);
   const keyOf = useKeys();
@@ -112,9 +117,12 @@ export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
   return <>{out}</>;
 }
 
-/** useKeys gives a turn the key that it had, at whichever end it has changed. With a new one it would lose the focus, and stop what plays. */
+/**
+ * useKeys gives each message group a key that stays stable as messages are added or removed at either end.
+ * A new key would remount the group, losing focus and stopping playback.
+ */
 function useKeys() {
-  const keys = useRef(new Map<number, object>()); // By seq.
+  const keys = useRef(new Map<number, object>()); // Group keys by message seq.
   const [old, now, taken] = [keys.current, (keys.current = new Map()), new Set()];
   return (turn: Message[]) => {
     const key = turn.map((m) => old.get(m.seq)).find((k) => k && !taken.has(k)) ?? {};

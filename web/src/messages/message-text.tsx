@@ -1,5 +1,4 @@
-// The text of a message, with its links, mentions and marked parts. Whatever somebody writes
-// is text, never markup.
+// Renders message text with links, mentions and formatting. User input is never interpreted as HTML.
 
 import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '../api/types.gen.ts';
@@ -7,7 +6,7 @@ import { openPerson } from '../profiles/open.tsx';
 import { me } from '../store/state.ts';
 import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
-/** HashtagLink is where a hashtag leads. Without it hashtags are plain text. */
+/** HashtagLink returns the URL for a hashtag. If none is provided, hashtags render as plain text. */
 type HashtagLink = (tag: string) => string;
 
 export function MessageText({ said, tagged }: { said: Said; tagged?: HashtagLink }) {
@@ -19,7 +18,7 @@ export function MessageText({ said, tagged }: { said: Said; tagged?: HashtagLink
   );
 }
 
-/** renderSpans is a piece of a text, with the parts that are in it. */
+/** renderSpans renders the range [from, to) of `text` with its nested spans. */
 export function renderSpans(
   text: string,
   from: number,
@@ -76,10 +75,16 @@ function mark({ type, value }: Span, text: string, inner: ComponentChildren, tag
   }
 }
 
-/** Anything can be marked as a hashtag, also half of an emoji, which no address can hold. */
+/**
+ * isHashtag validates a hashtag entity. A sender can mark any range, including a lone surrogate, which
+ * cannot be URL-encoded.
+ */
 const isHashtag = (text: string) => /^[#＃]\P{Cs}+$/u.test(text);
 
-/** link adds where it leads if its text does not say so. With `dir`, the text around it cannot make it read backwards. */
+/**
+ * link renders a link, followed by its real host if the text does not match it. `dir` isolates the link
+ * from bidi overrides in the surrounding text.
+ */
 function link(url: string, text: string, inner: ComponentChildren): ComponentChildren {
   const host = hostOf(url);
   if (!host) return inner;
@@ -100,7 +105,10 @@ function link(url: string, text: string, inner: ComponentChildren): ComponentChi
   );
 }
 
-/** isEmoji says whether a text is nothing but up to three emoji, which are shown large. The length comes first: on a long text the pattern takes minutes. */
+/**
+ * isEmoji reports whether the text is just 1 to 3 emoji, which are shown enlarged. Check the length first:
+ * the regex backtracks catastrophically on long input.
+ */
 const isEmoji = (text: string) =>
   text.length < 30 &&
   /^(\p{Extended_Pictographic}(\u200d|\ufe0f|\p{Emoji_Modifier}|\p{Extended_Pictographic})*\s*){1,3}$/u.test(text);

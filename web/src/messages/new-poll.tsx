@@ -1,4 +1,4 @@
-// Asks what the others are to vote on.
+// The form for creating a poll or quiz.
 
 import { useSignal } from '@preact/signals';
 import type { CreatePollRequest } from '../api/types.gen.ts';
@@ -9,7 +9,7 @@ import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { t, formatRelative } from '../i18n/all.ts';
 
-/** What the server takes. */
+/** The server's length limits. */
 const longest = { question: 300, option: 100, explanation: 200 };
 const mostOptions = 12;
 
@@ -27,10 +27,10 @@ export interface PollDraft {
   seconds: number;
 }
 
-/** request is what the server gets of a form, or nothing while something is missing. */
+/** request converts a poll draft to an API request. It returns undefined if the draft is incomplete. */
 export function request(a: PollDraft): Omit<CreatePollRequest, 'conversation_id'> | undefined {
   const options = a.options.map((o) => o.trim()).filter(Boolean);
-  const right = a.options.slice(0, a.right).filter((o) => o.trim()).length; // Empty lines have no number.
+  const right = a.options.slice(0, a.right).filter((o) => o.trim()).length; // Renumber the correct answer, skipping blank options.
   if (!a.question.trim() || options.length < 2 || (a.quiz && !a.options[a.right - 1]?.trim())) return undefined;
   return {
     question: a.question.trim(),
@@ -135,7 +135,7 @@ export function PollFields({
   );
 }
 
-/** Options has a free line at the end as long as there may be more. */
+/** Options renders the option fields, with a blank one at the end until the limit is reached. */
 function Options({ asked, set }: { asked: PollDraft; set: (what: Partial<PollDraft>) => void }) {
   const write = (i: number, text: string) => {
     const options = asked.options.map((o, n) => (n === i ? text : o));

@@ -1,4 +1,4 @@
-// Who did something with a message: a list that is loaded when it is first opened.
+// Lazy-loads the sheet that lists a message's voters, reactions or readers.
 
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';

@@ -1,4 +1,5 @@
-// Where words come from that are not those of their author. Whatever shows a post, a comment or an excerpt says so.
+// Labels forwarded and AI-generated content. Every view of a post, comment or excerpt must show these
+// labels.
 
 import type { Forwarded, Generated } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -6,13 +7,16 @@ import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
 import './origin.css';
 
-/** Search and quotes say only whether it is so. */
+/** Messages provide full origin details; search results and quotes provide only booleans. */
 interface OriginInfo {
   forwarded?: Forwarded | boolean;
   generated?: Generated | boolean;
 }
 
-/** Origin stands above the words. With `inline` it begins their line, and has room for no name. */
+/**
+ * Origin renders the labels above the text. With `inline`, they precede the text on the same line and omit
+ * the original author.
+ */
 export function Origin({ of: { forwarded, generated }, inline }: { of: OriginInfo; inline?: boolean }) {
   const by = !inline && typeof forwarded === 'object' && forwarded.by;
   const made = typeof generated === 'object' ? !generated.notice : generated;

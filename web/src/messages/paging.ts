@@ -1,5 +1,5 @@
-// Loads more of a log in either direction, with everything that is drawn beside a message, so
-// that nothing moves when it is there.
+// Pages through message history in both directions. Reactions and polls are fetched with each page to
+// avoid layout shifts.
 
 import type { Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
@@ -21,7 +21,10 @@ import { fetchReactions } from './reactions.tsx';
 
 type PageCursor = { before: number } | { after: number } | { around: number } | { at: number };
 
-/** onMessageChanges tells of the events that may change or delete the messages of a conversation, until the returned function is called. */
+/**
+ * onMessageChanges subscribes to events that may edit or delete a conversation's messages. It returns a
+ * function that unsubscribes.
+ */
 export const onMessageChanges = (conversation: number, what: (event: Event) => void) =>
   onEvent((e) => {
     if (
@@ -31,7 +34,10 @@ export const onMessageChanges = (conversation: number, what: (event: Event) => v
       what(e as Event);
   });
 
-/** read asks for a page and for what belongs to its messages. It applies what is edited and deleted meanwhile. */
+/**
+ * read fetches a history page with its reactions and polls, then applies any edits and deletions that
+ * arrived during the fetch.
+ */
 async function read(conversation: number, where: PageCursor): Promise<Page> {
   const meanwhile: Event[] = [];
   const stop = onMessageChanges(conversation, (event) => meanwhile.push(event));
@@ -51,7 +57,10 @@ async function read(conversation: number, where: PageCursor): Promise<Page> {
   }
 }
 
-/** loadMore loads the page before or after a log, and the newest for an empty one. It does nothing while one is on its way, and throws if that is refused. */
+/**
+ * loadMore extends a log by one page, or loads the latest page into an empty log. It does nothing if the
+ * same load is in flight, and throws if the request fails.
+ */
 export async function loadMore(conversation: number, log: Signal<Log>, way: 'before' | 'after') {
   const end = () => (way === 'before' ? firstSeq(log.value) : lastSeq(log.value));
   const from = end();
@@ -63,7 +72,7 @@ export async function loadMore(conversation: number, log: Signal<Log>, way: 'bef
       conversation,
       way === 'before' ? { before: from ?? Number.MAX_SAFE_INTEGER } : { after: from! },
     );
-    if (end() !== from) return; // A newer page has taken the log's place: this one does not touch it.
+    if (end() !== from) return; // The log changed, so this page is no longer adjacent to it.
     log.value = way === 'before' ? prependPage(log.value, next) : appendPage(log.value, next);
   } finally {
     loading.delete(key);
@@ -71,11 +80,14 @@ export async function loadMore(conversation: number, log: Signal<Log>, way: 'bef
 }
 const loading = new Set<string>();
 
-/** loadAround returns the part of a log with a message in its middle, or with the first one from a time on. */
+/** loadAround fetches the history around a seq (`around`) or a timestamp (`at`). */
 export const loadAround = async (conversation: number, where: { around: number } | { at: number }): Promise<Log> =>
   fromPage(await read(conversation, where));
 
-/** mergeWithLatest joins a part that was read elsewhere with the newest part, if they touch. */
+/**
+ * mergeWithLatest joins an older range of history to the latest range. It returns undefined if there is a
+ * gap between them.
+ */
 export function mergeWithLatest(part: Log, tail: Log): Log | undefined {
   const from = firstSeq(tail);
   if (part.after && (from === undefined || (lastSeq(part) ?? 0) < from)) return undefined;

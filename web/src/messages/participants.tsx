@@ -1,4 +1,4 @@
-// Who voted for what, who reacted how, and who has read a message.
+// Lists a message's voters, reactions or readers.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -12,7 +12,7 @@ import { formatList, t } from '../i18n/all.ts';
 import { optionsIn } from './polls.ts';
 import type { ParticipantKind } from './open-participants.ts';
 
-/** Participant is a person, and what they did. */
+/** Participant is a user and a label for their vote, reaction or read status. */
 interface Participant {
   user: string;
   what: string;
@@ -46,7 +46,7 @@ const kinds: Record<ParticipantKind, FetchPage> = {
   },
 };
 
-/** participantsSheet returns the sheet that shows it. */
+/** participantsSheet returns a sheet with a paginated list of the given kind. */
 export const participantsSheet = (kind: ParticipantKind, dialog: Dialog, message: Message) => () => {
   const people = useSignal<Participant[] | undefined>(undefined);
   const cursor = useSignal<string | undefined>(undefined);

@@ -1,10 +1,13 @@
-// Opens the emoji: they and their names are loaded when they are first needed.
+// Lazy-loads the emoji picker and its data.
 
 import { h } from 'preact';
 import { closeMenu, openMenu, menuPosition } from '../ui/menu.tsx';
 import { t } from '../i18n/index.ts';
 
-/** pickEmoji asks for an emoji. For a field it stays open for more, unless one was taken by a key; then the person goes on writing. */
+/**
+ * pickEmoji opens the emoji picker. If `field` is set, the picker stays open after clicks, while a
+ * keyboard selection closes it and refocuses the field.
+ */
 export async function pickEmoji(event: Event, choose: (emoji: string) => void, field?: HTMLElement) {
   const at = menuPosition(event);
   closeMenu();

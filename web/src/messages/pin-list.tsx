@@ -1,4 +1,4 @@
-// All messages that are pinned in a conversation.
+// The sheet that lists a conversation's pinned messages.
 
 import { enqueue } from '../store/outbox.ts';
 import { dialog } from '../store/state.ts';

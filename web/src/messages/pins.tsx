@@ -1,4 +1,4 @@
-// Messages that everybody in a conversation keeps in view.
+// Pinned message state and the pinned message bar.
 
 import { signal, type Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -32,7 +32,7 @@ export async function fetchPins(conversation: number) {
     }
     pins(conversation).value = all;
   } catch {
-    /* Offline: what is known is shown. */
+    /* Offline: keep the cached pins. */
   }
 }
 
@@ -54,7 +54,8 @@ onEvent((event) => {
     throttled(() => fetchPins(conversation), there);
 });
 
-// Without a connection the server cannot be asked, and a pinned message need not be in the log.
+// Expire disappearing pins locally while offline. Expiring the log is not enough, because a pinned message
+// may not be in it.
 setInterval(() => {
   if (connected.value) return;
   for (const there of known.values()) {
@@ -79,7 +80,7 @@ async function showAll(conversation: number) {
   openSheet(() => <Pins conversation={conversation} />);
 }
 
-/** PinnedBar shows the latest pinned message above the log, and leads to the others. */
+/** PinnedBar shows the latest pinned message, with a button that opens the full list. */
 export function PinnedBar({ conversation }: { conversation: number }) {
   useEffect(() => {
     if (connected.value) void fetchPins(conversation);

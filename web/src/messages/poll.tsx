@@ -1,4 +1,4 @@
-// A poll in its message. The result has its place before it is there.
+// Renders a poll, reserving space for the results while they load.
 
 import { useEffect } from 'preact/hooks';
 import { connected as online } from '../api/socket.ts';
@@ -27,7 +27,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const over = isOver(poll);
   const { options = [], mine = [], quiz, solution } = poll;
   const { voters = 0, votes = [] } = poll.result ?? {};
-  const told = !quiz || mine.length > 0 || over; // A quiz keeps its result to itself until one has answered.
+  const told = !quiz || mine.length > 0 || over; // Quiz results are hidden until the user answers.
   const fixed = !known || !d.info || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
@@ -79,11 +79,11 @@ function kindOf({ anonymous, quiz, multiple }: PollItem): string {
   return multiple ? `${kind} · ${t.severalAnswers}` : kind;
 }
 
-/** One that is on its way has no seq yet. */
+/** asMessage wraps pending content in a placeholder message with seq 0. */
 export const asMessage = (content: Content, at: number) =>
   ({ type: 'MessageSent', seq: 0, at, by: me.value, body: { content } }) as Message;
 
-/** PollFooter says how many have voted, and until when one can. Who voted for what is one tap away. */
+/** PollFooter shows the vote count and closing time. In public polls, the count opens the voter list. */
 function PollFooter({
   dialog: d,
   message,

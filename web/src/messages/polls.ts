@@ -1,4 +1,4 @@
-// What people vote for. A message has the question and the options; how it stands is asked for.
+// Poll state. The message contains the question and options; results are fetched separately.
 
 import type { PollItem } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
@@ -9,13 +9,13 @@ import { pending, enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { pollOf } from './preview.ts';
 
-/** null: the message looks like a poll and is none. */
+/** Polls by seq. Null means that the message is marked as a poll, but the server has no such poll. */
 const polls = perConversation<ReadonlyMap<number, PollItem | null>>(new Map());
 
-/** The server tells of so many at a time. */
+/** Maximum number of polls per Polls.List request. */
 const most = 16;
 
-/** fetchPolls learns how the polls among some messages stand. */
+/** fetchPolls loads the results of any polls in `messages`. */
 export async function fetchPolls(conversation: number, messages: readonly Message[]) {
   await ask(
     conversation,
@@ -33,12 +33,12 @@ async function ask(conversation: number, seqs: readonly number[]) {
   }
 }
 
-/** isPoll says whether people can vote here: the copy of a poll that was forwarded is a text. */
+/** isPoll reports whether a message is an interactive poll. Forwarded polls are plain text. */
 export const isPoll = (body: Message['body']) => !body.forwarded && pollOf(body) !== undefined;
 
 const changed = new Map<number, Set<number>>();
 
-/** In a lively poll the result changes with each vote, and is asked for twice a second. */
+/** Interval in ms for batching result refetches while votes are arriving. */
 const pace = 500;
 
 onEvent((event) => {
@@ -62,14 +62,17 @@ onEvent((event) => {
   });
 });
 
-/** pollState is how a poll stands, with a vote of the person's that is still on its way. undefined: not known yet. */
+/**
+ * pollState returns a poll with the user's pending vote applied. It returns undefined until loaded, and
+ * null if there is no such poll.
+ */
 export function pollState(conversation: number, seq: number): PollItem | null | undefined {
   const poll = polls(conversation).value.get(seq);
   const sending = pending('Polls.Vote', conversation).findLast((s) => s.request.seq === seq);
   return poll && sending ? applyVote(poll, sending.request.options ?? []) : poll;
 }
 
-/** vote says what the person votes for from now on. */
+/** vote replaces the user's vote. Options are numbered from 1, and an empty list retracts the vote. */
 export async function vote(conversation: number, seq: number, options: number[]) {
   await enqueue('Polls.Vote', { conversation_id: conversation, seq, options });
   const there = polls(conversation);
@@ -77,7 +80,7 @@ export async function vote(conversation: number, seq: number, options: number[])
   if (poll) there.value = new Map(there.value).set(seq, applyVote(poll, options));
 }
 
-/** applyVote is what a poll is when the person has voted for these options. */
+/** applyVote returns a copy of the poll with the user's vote replaced by `options`. */
 export function applyVote(poll: PollItem, options: readonly number[]): PollItem {
   const mine = poll.mine ?? [];
   const { votes = [], voters = 0, closed } = poll.result ?? {};
@@ -93,7 +96,10 @@ export function applyVote(poll: PollItem, options: readonly number[]): PollItem 
   };
 }
 
-/** toggleOption is what somebody votes for after a click on an option: it is added or taken back, or takes the place of another. */
+/**
+ * toggleOption returns the user's selection after they click an option. In a single-choice poll, a new
+ * option replaces the previous one.
+ */
 export function toggleOption(poll: PollItem, option: number): number[] {
   const mine = poll.mine ?? [];
   if (mine.includes(option)) return mine.filter((o) => o !== option);
@@ -103,7 +109,10 @@ export function toggleOption(poll: PollItem, option: number): number[] {
 export const isOver = (poll: PollItem, now = Date.now()) =>
   Boolean(poll.result?.closed || (poll.closes_at && now >= poll.closes_at));
 
-/** optionsIn reads the options from the text that people with other clients see: it is there before the server answers. */
+/**
+ * optionsIn parses the options from the poll's fallback text, so that they can render before the poll is
+ * fetched.
+ */
 export function optionsIn(body: Message['body']): string[] {
   const after = (body.content?.text?.text ?? '').slice((pollOf(body) ?? '').length);
   return after.split(/\n\d+\. /).slice(1);

@@ -1,22 +1,25 @@
-// What a message says in one line: in lists, quotes and where it is pinned.
+// One-line message previews for the chat list, quotes and the pinned bar.
 
 import type { MessageSent } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
 
-/** truncate cuts a name or a line. A browser needs seconds to lay out some texts that are as long as the server allows. */
+/** truncate limits text to 300 characters. Some maximum-length texts take a browser seconds to lay out. */
 export const truncate = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
 
 export const previewText = (message: MessageSent | undefined) => truncate(fullPreviewText(message));
 
-/** fullPreviewText cuts names and titles, but no text or caption. */
+/**
+ * fullPreviewText returns a preview with the complete text or caption. Only names and titles are
+ * truncated.
+ */
 export function fullPreviewText(message: MessageSent | undefined): string {
   if (!message) return t.cannotSee;
   if (message.revoked) return t.deleted;
   const c = message.content;
   if (!c) return t.cannotSee;
   if (meetupOf(message)) return `${t.event}: ${meetupOf(message)}`;
-  if (message.generated?.notice) return t.noAnswer; // The server's sentence is English, and may be about self-harm.
+  if (message.generated?.notice) return t.noAnswer; // The notice is untranslated and may mention self-harm.
   if (message.generated) return c.text?.text?.replace(/\*\*|#{2,6} | ?\[\d+\]/g, '').replaceAll('\n', ' ') ?? '';
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : (c.text.text?.replaceAll('\n', ' ') ?? '');
   if (c.post)
@@ -44,11 +47,11 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   return t.newer;
 }
 
-/** pollOf returns the question of a poll, and meetupOf the title of a meetup. */
+/** pollOf returns a poll's question, or undefined if the message is not a poll. */
 export const pollOf = (message: MessageSent) => covered(message, 'poll');
 export const meetupOf = (message: MessageSent) => covered(message, 'meetup');
 
-/** covered is the text under an entity of a type. */
+/** covered returns the text of the message's first entity of the given type. */
 function covered(message: MessageSent, type: string): string | undefined {
   const text = message.content?.text;
   const entity = text?.entities?.find((e) => e.type === type);

@@ -1,5 +1,5 @@
-// What people think of messages, in emoji. Counts come with the first look at a message and,
-// live, as signals; the person's own are shown before the server has them.
+// Emoji reactions. Counts are fetched when a message is first shown, then updated by server signals. The
+// user's own reactions are applied optimistically.
 
 import { signal, type Signal } from '@preact/signals';
 import type { MessageReactions, ReactionCount } from '../api/types.gen.ts';
@@ -17,10 +17,10 @@ function of(conversation: number) {
   return there;
 }
 
-/** asked are the messages that are on the page, by conversation: what happens to them comes as signals from then on. */
+/** Seqs whose reactions have already been requested, by conversation. */
 const asked = new Map<number, Set<number>>();
 
-/** fetchReactions learns how people have reacted to messages, unless it is known. */
+/** fetchReactions loads reactions for the given messages, skipping those already requested. */
 export async function fetchReactions(conversation: number, seqs: number[]) {
   let there = asked.get(conversation);
   if (!there) asked.set(conversation, (there = new Set()));
@@ -34,11 +34,11 @@ export async function fetchReactions(conversation: number, seqs: number[]) {
     for (const m of messages) next.set(m.seq!, m);
     of(conversation).value = next;
   } catch {
-    for (const seq of fresh) there.delete(seq); // Without an answer they are asked for again.
+    for (const seq of fresh) there.delete(seq); // Allow a retry.
   }
 }
 
-/** anew asks again: signals may have been lost. */
+/** anew refetches reactions that may be stale. */
 function anew(conversation: number, seqs: number[]) {
   for (const seq of seqs) asked.get(conversation)?.delete(seq);
   void fetchReactions(conversation, seqs);
@@ -49,7 +49,7 @@ onEvent((event) => {
   if (event.type === 'Connected') for (const [id, seqs] of asked) anew(id, [...seqs].slice(-120));
   if (!conversation || !known.has(conversation)) return;
   if (event.type === 'ReactionCountsChanged') {
-    if (event.by === me.value) return anew(conversation, [event.body.seq!]); // On another device: mine have changed.
+    if (event.by === me.value) return anew(conversation, [event.body.seq!]); // The user may have reacted on another device.
     const there = of(conversation);
     there.value = new Map(there.value).set(event.body.seq!, {
       ...there.value.get(event.body.seq!),
@@ -59,7 +59,7 @@ onEvent((event) => {
   }
 });
 
-/** reactionsTo is what the person sees now: with theirs that are still on their way. */
+/** reactionsTo returns a message's reactions, including the user's pending change. */
 function reactionsTo(conversation: number, seq: number): { counts: ReactionCount[]; mine: string[] } {
   const there = of(conversation).value.get(seq);
   const sending = pending('Reactions.React', conversation).findLast((s) => s.request.seq === seq);
@@ -68,7 +68,7 @@ function reactionsTo(conversation: number, seq: number): { counts: ReactionCount
     : { counts: there?.counts ?? [], mine: there?.mine ?? [] };
 }
 
-/** reacted is what the reactions to a message are when the person has these. */
+/** reacted returns the reactions with the user's own replaced by `next`. */
 function reacted(there: MessageReactions | undefined, next: string[]) {
   const mine = there?.mine ?? [];
   const counts = new Map((there?.counts ?? []).map((c) => [c.emoji!, c]));
@@ -81,7 +81,7 @@ function reacted(there: MessageReactions | undefined, next: string[]) {
 
 export const hasReactions = (conversation: number, seq: number) => reactionsTo(conversation, seq).counts.length > 0;
 
-/** react adds an emoji, or takes it back. */
+/** react toggles the user's reaction. A new emoji replaces the previous one. */
 export async function react(conversation: number, seq: number, emoji: string) {
   const { mine } = reactionsTo(conversation, seq);
   const next = mine.includes(emoji) ? mine.filter((e) => e !== emoji) : [emoji];
@@ -91,7 +91,7 @@ export async function react(conversation: number, seq: number, emoji: string) {
       there.value = new Map(there.value).set(seq, { seq, ...reacted(there.value.get(seq), next) });
     },
     () => {},
-  ); // It is no longer on its way.
+  ); // A failed request leaves the outbox, which reverts the optimistic update.
 }
 
 export function Reactions({ conversation, seq }: { conversation: number; seq: number }) {

@@ -1,4 +1,4 @@
-// How far the person has read: what was on the screen while they looked, told at most once a second.
+// Advances read markers as the user views messages, and sends them to the server at most once per second.
 
 import { call, connected, type ApiError } from '../api/socket.ts';
 import { refreshViewCounts } from '../groups/views.tsx';
@@ -15,12 +15,12 @@ const tellSoon = () => {
 
 export const isPageActive = () => document.visibilityState === 'visible' && document.hasFocus();
 
-/** markSeen says that a message and all before it were on the screen. */
+/** markSeen marks messages up to `seq` as read, if the page is visible and focused. */
 export function markSeen(conversation: number, seq: number) {
   if (isPageActive() && move(conversation, seq)) tabs.postMessage([storageKey(), conversation, seq]);
 }
 
-/** move moves the marker, and says whether it has moved. */
+/** move advances the local read marker and reports whether it changed. */
 function move(conversation: number, seq: number): boolean {
   const before = dialog(conversation);
   updateDialog(conversation, (d) => readTo(d, seq, log(conversation).value, me.value));
@@ -28,14 +28,17 @@ function move(conversation: number, seq: number): boolean {
   return dialog(conversation) !== before;
 }
 
-/** tabs tell each other what was read, because only one of them keeps the dialogs, and the server may not hear of it before a tab is closed. */
+/**
+ * Shares read markers between tabs. Only one tab persists dialogs, so an unsent marker would otherwise be
+ * lost when another tab closes.
+ */
 const tabs = new BroadcastChannel('kith-read');
 tabs.onmessage = ({ data: [whose, conversation, seq] }: MessageEvent<[string, number, number]>) => {
   if (whose === storageKey()) move(conversation, seq);
 };
 
 async function tell() {
-  timer = connected.value && (catchingUp.value || outbox.value.some(isProtective)) ? self.setTimeout(tell, 1000) : 0; // After a restore, a seq may be another message.
+  timer = connected.value && (catchingUp.value || outbox.value.some(isProtective)) ? self.setTimeout(tell, 1000) : 0; // Wait for sync: a server restore can reassign seqs.
   if (timer || !connected.value) return;
   for (const [conversation, { untold: seq, info }] of dialogs.value) {
     if (!seq) continue;
@@ -49,7 +52,7 @@ async function tell() {
         refreshViewCounts(conversation);
       }
     } catch (no) {
-      if ((no as ApiError).passing) return; // The next connection tells it again.
+      if ((no as ApiError).passing) return; // Retried on reconnect.
     }
     updateDialog(conversation, (d) => (d.untold === seq ? { ...d, untold: 0 } : d));
   }

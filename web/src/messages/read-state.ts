@@ -1,29 +1,32 @@
-// What counts as read. The marker is one number, so it may not move past a message that the person
-// has neither seen nor chosen to pass, however the screen has got there. These functions change nothing.
+// Pure functions that decide which messages count as read. The read marker is a single seq, so it may
+// advance only past messages that the user has seen or deliberately skipped.
 
 import type { DialogState } from '../api/types.gen.ts';
 import { beginsAfter, messagesOf, type Log } from '../store/log.ts';
 
 export interface ReadState {
-  /** The person has seen all messages up to this seq, or has chosen to pass them. */
+  /** The user has seen or deliberately skipped every message up to this seq. */
   passed: number;
   is:
-    | 'reading' // Nothing unread is above the screen.
-    | 'following' // They watch new messages come, however fast.
-    | 'visiting' // They have chosen this place, by a link or by scrolling, and it may be past unread messages.
-    | 'ahead'; // The screen is past unread messages, and they have not chosen that.
+    | 'reading' // No unread messages are above the viewport.
+    | 'following' // The user is at the bottom, watching new messages arrive.
+    | 'visiting' // The user jumped or scrolled here, possibly past unread messages.
+    | 'ahead'; // The viewport moved past unread messages without user action.
 }
 
-/** Viewport is what is on the screen. */
+/** Viewport describes the visible part of the message list. */
 export interface Viewport {
-  first: number; // The seqs of the first and of the last message; 0 without any.
+  first: number; // first and last are the seqs of the visible range, or 0 if it is empty.
   last: number;
-  answer: boolean; // An answer that still grows is in sight. It has no seq yet.
+  answer: boolean; // A streaming assistant answer, which has no seq yet, is visible.
   atEnd: boolean;
-  scrolled: number; // How far the person has just scrolled down, in px; negative: up.
+  scrolled: number; // Latest scroll distance in px. Negative means up.
 }
 
-/** firstUnread is the seq of the first unread message that the person has not passed. If the log may lack it, it is the least that it can be. */
+/**
+ * firstUnread returns the seq of the first unread message after `passed`, or Infinity if there is none. If
+ * that message might not be loaded, it returns a lower bound.
+ */
 export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: string, passed: number): number {
   if (!unread) return Infinity;
   const from = Math.max(read, passed) + 1;
@@ -33,7 +36,10 @@ export function firstUnread(log: Log, { read = 0, unread }: DialogState, me: str
     : (rows[0]?.seq ?? (log.after ? from : Infinity));
 }
 
-/** applyViewport is what a reader is after a sight. unread is their firstUnread, and newest the seq of the last message in the log. */
+/**
+ * applyViewport returns the next read state for a viewport. `looks` is true if the user is viewing the
+ * chat, `unread` is the result of firstUnread, and `newest` is the last seq in the log.
+ */
 export function applyViewport(
   { passed, is }: ReadState,
   { first, last, answer, atEnd, scrolled }: Viewport,
@@ -44,7 +50,7 @@ export function applyViewport(
   const watches = is === 'following' && looks && last > 0;
   const scrollsOn = is === 'reading' && scrolled > 0;
   const skips = !watches && !scrollsOn && unread < (first || Infinity);
-  if (is === 'visiting' && (skips || !looks)) return { passed, is }; // Until they look, the device may not know what is unread.
+  if (is === 'visiting' && (skips || !looks)) return { passed, is }; // While `looks` is false, `unread` may be stale.
   if (skips) return { passed, is: answer || (scrolled && !atEnd) ? 'visiting' : 'ahead' };
   return {
     passed: Math.max(passed, looks || scrollsOn ? last : 0),

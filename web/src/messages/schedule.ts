@@ -1,4 +1,4 @@
-// Messages that are sent later: the server keeps them until their time.
+// Scheduled messages, which the server stores until their send time.
 
 import type { Content, Reply, ScheduledItem } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
@@ -9,11 +9,11 @@ import { menuPosition } from '../ui/menu.tsx';
 
 const waiting = perConversation<readonly ScheduledItem[]>([]);
 
-/** scheduledIn are the person's messages that wait in a conversation, by their time. */
+/** scheduledIn returns the user's scheduled messages in a conversation, earliest first. */
 export const scheduledIn = (conversation: number) =>
   [...waiting(conversation).value].sort((a, b) => (a.at ?? 0) - (b.at ?? 0));
 
-/** countScheduled counts those, too, that the server does not have yet. */
+/** countScheduled returns the number of scheduled messages, including those still in the outbox. */
 export const countScheduled = (conversation: number) =>
   waiting(conversation).value.length + pending('Timers.Schedule', conversation).length;
 
@@ -39,7 +39,7 @@ export interface ScheduledMessage {
 export const sendLater = (conversation: number, message: ScheduledMessage) =>
   enqueue('Timers.Schedule', { conversation_id: conversation, ...message });
 
-/** scheduleMenu asks when something is to be sent. */
+/** scheduleMenu opens a menu for choosing a send time. */
 export function scheduleMenu(event: Event, choose: (at: number) => void) {
   event.preventDefault();
   const place = menuPosition(event);

@@ -1,4 +1,4 @@
-// The messages that wait for their time: seen, changed, sent now or given up.
+// Sheets for listing, editing, sending and canceling scheduled messages.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -86,7 +86,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
   );
 }
 
-/** The field for a time has that of the device, without a zone. */
+/** toField formats a timestamp in local time for a datetime-local input. */
 const toField = (at: number) => new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
 export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => (
@@ -164,7 +164,7 @@ export const timePresetMenu = (place: MenuPosition, choose: (at: number) => void
     { icon: 'clock', name: t.chooseTime, act: () => pickDateTime(choose) },
   ]);
 
-/** pickDateTime asks for a day and a time. */
+/** pickDateTime opens a date and time picker. */
 export const pickDateTime = (choose: (at: number) => void) =>
   openSheet(() => {
     const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);

@@ -1,42 +1,49 @@
-// The box in which messages scroll. Whatever is added or removed, what the person looks at stays where it is.
+// Scroll anchoring for the message list. Visible messages stay in place when other content is added or
+// removed.
 
 import type { Viewport } from './read-state.ts';
 
-/** Who is less than so many px above the end follows new messages. */
+/** The list auto-scrolls to new messages while it is within this many px of the bottom. */
 const nearEnd = 40;
 
-/** ScrollAnchor is where a message in sight is, within everything that can be scrolled. An answer that still grows has no seq. */
+/**
+ * ScrollAnchor is a visible message's position in the scrollable content. `seq` is 0 for a streaming
+ * answer, and `sliver` is true if the message is mostly scrolled out of view.
+ */
 interface ScrollAnchor {
   seq: number;
   top: number;
   height: number;
   sliver: boolean;
-} // Of a sliver, little is in sight.
+}
 
 const growing = '.bubble.growing';
 
 export class Scroller {
   box!: HTMLElement;
   atEnd = true;
-  /** first is the seq of the first message in sight; 0 without any. */
+  /** The seq of the first visible message, or 0 if there is none. */
   first = 0;
-  /** How things were at the last look. top is how far it was scrolled. */
+  /** scrollTop, scrollHeight, clientHeight and the anchors, as of the last call to look. */
   private was = { top: -1, height: 0, sight: 0, places: [] as ScrollAnchor[] };
 
   below = () => this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight;
   find = (seq: number) => this.box.querySelector<HTMLElement>(`[data-seq="${seq}"]`);
   resized = () => this.box.scrollHeight !== this.was.height || this.box.clientHeight !== this.was.sight;
-  /** scrolled is how far the box has scrolled down since the last look. The browser tells of that only with its next frame, and never scrolls down by itself. */
+  /**
+   * scrolled returns the px scrolled down since the last call to look. It reads scrollTop because scroll
+   * events lag by a frame. A positive result always comes from the user.
+   */
   scrolled = () => (this.was.top < 0 ? 0 : this.box.scrollTop - this.was.top);
 
-  /** leave gives up the place, and what was scrolled so far. */
+  /** leave discards the anchors and the saved scroll position before a jump. */
   leave(toEnd: boolean) {
     this.atEnd = toEnd;
     this.first = 0;
     this.was = { ...this.was, top: -1, places: [] };
   }
 
-  /** keep scrolls to a message or, without one, back to where the person was. */
+  /** keep scrolls to `target`, or restores the user's position if it is null. */
   keep(target: HTMLElement | null) {
     const { box, was } = this;
     if (target)
@@ -44,12 +51,15 @@ export class Scroller {
     else if (this.atEnd && !this.hasLeftEnd()) box.scrollTop = box.scrollHeight;
     else {
       const moved = this.moved();
-      const pushed = box.scrollHeight < was.height && this.below() < 1; // The browser has scrolled, because the rest is gone.
+      const pushed = box.scrollHeight < was.height && this.below() < 1; // The content shrank, so the browser clamped scrollTop.
       if (moved) box.scrollTop = (pushed ? was.top : box.scrollTop) + moved;
     }
   }
 
-  /** moved is how far the first message has moved down that was well in sight and is still there. If it has shrunk out of sight, its end counts. */
+  /**
+   * moved returns how far the first surviving anchor has shifted down, preferring mostly visible anchors.
+   * If the anchor shrank out of view, it measures the bottom edge instead.
+   */
   private moved(): number {
     const { box, was } = this;
     for (const { seq, top, height } of was.places.toSorted((a, b) => Number(a.sliver) - Number(b.sliver))) {
@@ -66,8 +76,9 @@ export class Scroller {
   }
 
   /**
-   * hasLeftEnd says that the person has scrolled up since the last look. The browser does that by itself, too, when the
-   * messages shrink or their box grows. That leaves no gap by the old or by the new sizes.
+   * hasLeftEnd reports whether the user has scrolled up from the bottom since the last call to look. The
+   * browser also reduces scrollTop when the content shrinks or the viewport grows, so the gap must exist
+   * with both the old and the new sizes.
    */
   private hasLeftEnd(): boolean {
     const { box, was } = this;
@@ -77,7 +88,10 @@ export class Scroller {
     );
   }
 
-  /** look remembers how things are, and returns what is in sight. atNow says that the page has the newest messages. */
+  /**
+   * look records the scroll position and anchors, and returns the viewport. `atNow` is true if the latest
+   * messages are rendered.
+   */
   look(atNow: boolean, scrolled: number): Viewport {
     const { box } = this;
     const { top, bottom } = box.getBoundingClientRect();

@@ -1,4 +1,4 @@
-// What can be done with the messages that are chosen. It stands where one writes otherwise.
+// The toolbar that replaces the composer while messages are selected.
 
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
@@ -73,7 +73,7 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
   );
 }
 
-/** textOfMessages is the text of messages; of several, with who says it. */
+/** textOfMessages returns the text to copy. With multiple messages, each is prefixed with its author. */
 export function textOfMessages(d: Dialog, messages: readonly Message[]): string {
   const text = (m: Message) => m.body.content?.text?.text ?? captionOf(m.body.content);
   if (messages.length === 1) return text(messages[0]!);

@@ -1,4 +1,4 @@
-// Messages that are chosen, to do something with all of them at once.
+// Multi-select state for bulk message actions.
 
 import { signal } from '@preact/signals';
 import type { Message } from '../store/log.ts';
@@ -9,11 +9,14 @@ interface MessageSelection {
 }
 const chosen = signal<MessageSelection | undefined>(undefined);
 
-/** selectedIn returns what is chosen in a conversation, in order; undefined: nobody is choosing there. */
+/**
+ * selectedIn returns the selected messages in seq order, or undefined if the conversation is not in
+ * selection mode.
+ */
 export const selectedIn = (conversation: number) =>
   chosen.value?.conversation === conversation ? chosen.value.messages : undefined;
 
-/** toggleSelected adds a message to those that are chosen, or takes it out. The first one begins it. */
+/** toggleSelected selects or deselects a message, entering selection mode if needed. */
 export function toggleSelected(conversation: number, message: Message) {
   const there = selectedIn(conversation) ?? [];
   const rest = there.filter((m) => m.seq !== message.seq);
@@ -27,7 +30,10 @@ export const clearSelection = () => {
   chosen.value = undefined;
 };
 
-/** selectionHandlers has clicks and keys on a message choose it, before anything in the message hears of them. */
+/**
+ * selectionHandlers returns a bubble's props in selection mode. The handlers use the capture phase, so a
+ * click toggles the selection instead of activating a link or button.
+ */
 export function selectionHandlers(conversation: number, message: Message) {
   const there = selectedIn(conversation);
   if (!there) return undefined;

@@ -1,4 +1,4 @@
-// The marked parts of a text, one in another: a link in a bold line, a name in a quote.
+// Converts flat text entities to a tree of nested spans, such as a link inside bold text.
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
 import { findLinks } from './links.ts';
@@ -11,9 +11,12 @@ export interface Span {
   parts: Span[];
 }
 
-/** spansOf returns the parts that a text is marked with, and its links. What crosses the end of a part goes on after it. */
+/**
+ * spansOf returns the span tree for a text's entities and detected links. A span that extends past its
+ * parent is split in two.
+ */
 export function spansOf({ text = '', entities = [] }: Text): Span[] {
-  const marks = entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length); // What is beyond the text marks nothing.
+  const marks = entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length); // Ignore empty and out-of-range entities.
   const taken = marks.filter((p) => ['link', 'mention', 'code', 'pre'].includes(p.type));
   const links = findLinks(text)
     .map(({ from, to, url }): Span => ({ from, to, type: 'link', value: url, parts: [] }))
@@ -21,10 +24,10 @@ export function spansOf({ text = '', entities = [] }: Text): Span[] {
   return nest([...marks, ...links].sort(order), text.length);
 }
 
-/** hostOf is where a link leads. Links that would run as code have none. */
+/** hostOf returns the host of an HTTP(S) URL. It returns undefined for other schemes, such as javascript:. */
 export const hostOf = (url: string) => (/^https?:\/\//i.test(url) && URL.canParse(url) ? new URL(url).host : undefined);
 
-/** matchesHost says whether a text is an address at a host, letter for letter. */
+/** matchesHost reports whether `text` reads as a URL with exactly the given host. */
 export const matchesHost = (text: string, host: string) =>
   text
     .toLowerCase()
@@ -40,10 +43,10 @@ const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Span 
 });
 const order = (a: Span, b: Span) => a.from - b.from || b.to - a.to;
 
-/** Parts that lie deeper mark nothing: a hundred that cross each other would be cut into thousands. */
+/** Maximum nesting depth. Without it, 100 overlapping entities could split into thousands of spans. */
 const deepest = 8;
 
-/** nest takes from a row of parts those that begin before an end. */
+/** nest consumes the sorted spans in `row` that start before `end`, and returns them as a tree. */
 function nest(row: Span[], end: number, depth = 0): Span[] {
   const out: Span[] = [];
   while (row[0] && row[0].from < end) {

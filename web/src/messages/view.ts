@@ -1,4 +1,5 @@
-// A View is where the person is in a log. It moves the window as they scroll, leads them to messages, and says what they have read.
+// HistoryView controls the message list. It slides the rendered window on scroll, jumps to messages and
+// tracks what the user has read.
 
 import { signal, type Signal } from '@preact/signals';
 import { connected, type ApiError } from '../api/socket.ts';
@@ -34,24 +35,30 @@ import {
   type Window,
 } from './window.ts';
 
-/** A chat opens with only as many messages as are seen at once, if all are short. The others follow this many ms after the first image. */
+/**
+ * screenful returns how many one-line messages fit on the screen. A chat first renders only that many, and
+ * adds more `othersAfter` ms after the first paint.
+ */
 const screenful = () => Math.ceil((innerHeight - aroundThem) / shortest);
-const aroundThem = 150; // The height of what stands above and below the messages, in px,
-const shortest = 39; // and of a message with one line.
+const aroundThem = 150; // Height of the header and composer, in px.
+const shortest = 39; // Height of a one-line message, in px.
 const othersAfter = 100;
 const most = () => maxMessagesFor(screenful());
-const askAgain = 2000; // ms
-/** The view waits so many ms before it returns to unread messages, for the person may be on their way to another one. */
+const askAgain = 2000; // Retry interval for failed fetches, in ms.
+/** Delay in ms before scrolling back to unread messages, in case the user is about to jump elsewhere. */
 const returnAfter = 300;
 
-/** After these the person may be looking again. Phones do not always send the first. */
+/** Events that signal the user's return to the page. Phones do not always fire `focus`. */
 const returns = ['focus', 'visibilitychange'];
 
-/** A message that somebody was led to shines for a moment. */
+/** Keyframes that highlight a message after a jump. */
 const flash = { boxShadow: ['0 0 0 3px var(--accent)', '0 0 0 3px transparent'] };
 
 export class HistoryView {
-  /** far says that the newest message is out of sight, and past that the person has left unread ones above. */
+  /**
+   * `far` is true when the latest message is well out of view. `past` is true when there are unread
+   * messages above the viewport.
+   */
   readonly far = signal(false);
   readonly past = signal(false);
   fresh?: UnreadRange;
@@ -60,15 +67,15 @@ export class HistoryView {
   private readonly window: Signal<Window>;
   private readonly page = new Scroller();
   private reader: ReadState = { passed: 0, is: 'ahead' };
-  private rows: Message[] = []; // Those that were shown last.
-  private drawn = false; // The first image is on the screen.
-  private target = 0; // The message to scroll to as soon as it is drawn.
-  private asking?: object; // The one fetch whose reply is still wanted.
-  private failed = false; // The last one has failed, so the view asks for nothing by itself for a while.
-  private returning = 0; // Its timer.
-  private linked = false; // A link has led here.
+  private rows: Message[] = []; // The most recently rendered messages.
+  private drawn = false; // True after the first paint.
+  private target = 0; // Seq to scroll to once it is rendered.
+  private asking?: object; // Identifies the current fetch; replies to older fetches are ignored.
+  private failed = false; // The last fetch failed, so automatic fetches are paused briefly.
+  private returning = 0; // Timer for scrolling back to unread messages.
+  private linked = false; // The user reached this position through a link.
   private written = 0;
-  private moved = false; // The person has scrolled.
+  private moved = false; // The user has scrolled.
 
   constructor(conversation: number) {
     this.conversation = conversation;
@@ -84,13 +91,13 @@ export class HistoryView {
     this.window.value = { ...this.window.value };
   }
 
-  /** drawLine puts the line of new messages where the person has stopped reading. */
+  /** drawLine places the unread divider at the read marker. */
   private drawLine() {
     const { read = 0, unread } = this.state();
     this.fresh = unread ? { after: read, count: unread } : undefined;
   }
 
-  /** shown returns the messages for the page. While their place in the log is lost, they stay as they were. */
+  /** shown returns the messages to render. While lost() is true, it keeps returning the previous messages. */
   shown(): Message[] {
     const rows = messagesInWindow(this.log(), this.window.value);
     if (!connected.value) this.changeRows((part) => without(part, expired(part.rows, Date.now())));
@@ -102,7 +109,10 @@ export class HistoryView {
     this.rows = messagesOf(how({ ...empty, rows: this.rows }));
   }
 
-  /** lost says that a sync has left only messages that are newer than what the person reads. */
+  /**
+   * lost reports whether a sync has replaced the log with a newer range that excludes the visible
+   * messages.
+   */
   private lost() {
     const { atEnd, first } = this.page;
     return (
@@ -110,7 +120,10 @@ export class HistoryView {
     );
   }
 
-  /** begin shows the first unread message, unless a link leads to another. */
+  /**
+   * begin attaches the view to its scroll container and returns a cleanup function. Unless `linked` is
+   * set, it scrolls to the first unread message.
+   */
   begin(box: HTMLElement, linked: boolean) {
     this.page.box = box;
     if (!linked) this.toFresh();
@@ -146,13 +159,13 @@ export class HistoryView {
     };
   }
 
-  /** settle follows each change of the page. */
+  /** settle updates the window, scroll position and read state after a render or resize. */
   settle() {
     const rows = messagesInWindow(this.log(), this.window.value);
     if (rows.length > most())
       this.window.value = this.page.atEnd
         ? lastOf(rows, most() - step)
-        : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // New messages have made it too large.
+        : { from: rows[0]!.seq, to: rows[most() - 1]!.seq }; // Trim a window that has grown with new messages.
     const scrolled = this.page.scrolled();
     const target = this.page.find(this.target);
     this.page.keep(target);
@@ -163,13 +176,16 @@ export class HistoryView {
 
   scrolled() {
     const by = this.page.scrolled();
-    if (!by) return; // It was settle that scrolled. If sizes have changed, it is called again.
+    if (!by) return; // This scroll event was caused by settle, not by the user.
     this.moved = true;
     this.look(by);
     this.fill();
   }
 
-  /** look tells how far the person has read. If the screen has passed unread messages by itself, it goes back to them. */
+  /**
+   * look updates the read marker from the viewport. If the list moved past unread messages without user
+   * action, it schedules a scroll back to them.
+   */
   private look(scrolled: number) {
     const sight = this.page.look(this.atNow(), scrolled);
     const looks = this.looks();
@@ -196,23 +212,26 @@ export class HistoryView {
 
   private looks = () => isPageActive() && !modalCount.value && !catchingUp.value && !this.passing();
 
-  /** passing says that the view is on its way to a message. What it shows until then is not read. */
+  /** passing reports whether a jump is in progress. Messages shown during a jump are not marked as read. */
   private passing = () => Boolean(this.asking) || this.shown().some((m) => m.seq === this.target);
   private mayAsk = () => connected.value && !this.failed;
 
-  /** fill moves the window when the person comes near its end. */
+  /** fill extends the window when the viewport nears either end of it. */
   private fill() {
     if (this.lost() && !this.asking && this.mayAsk()) this.regain();
     if (!this.drawn || this.passing() || this.lost()) return;
     const [log, { box }] = [this.log(), this.page];
-    if (!this.rows.length && (messagesOf(log).length || this.elsewhere.value)) return this.toEnd(); // They are deleted, or the server has an older log now.
+    if (!this.rows.length && (messagesOf(log).length || this.elsewhere.value)) return this.toEnd(); // The messages were deleted, or the server was restored.
     const enough = screens * box.clientHeight;
     if (box.scrollTop < enough && this.extend('before')) return;
     if (this.page.below() >= enough || this.extend('after') || log.after) return;
     if (this.window.value.to !== Infinity) this.window.value = { ...this.window.value, to: Infinity };
   }
 
-  /** extend shows or loads more on one side, and says whether there is any. Each new window draws again, and comes back to fill. */
+  /**
+   * extend slides the window or fetches a page in one direction, and returns false if it can do neither.
+   * The resulting render calls fill again.
+   */
   private extend(way: 'before' | 'after'): boolean {
     const next = slideWindow(this.log(), this.rows, way, most());
     if (next) this.window.value = next;
@@ -232,7 +251,7 @@ export class HistoryView {
     if (this.elsewhere.value) this.enter(this.elsewhere.value);
   }
 
-  /** enter shows a part of the log. If it touches the newest part, both are one. */
+  /** enter switches the view to a range of history, merging it into the main log if there is no gap. */
   private enter(part: Log) {
     const tail = log(this.conversation);
     const whole = mergeWithLatest(part, tail.value);
@@ -240,7 +259,10 @@ export class HistoryView {
     this.elsewhere.value = whole ? undefined : part;
   }
 
-  /** fetch gets the part around a message, unless the view has gone elsewhere by then. If the person has asked for it, they are told of a refusal. */
+  /**
+   * fetch loads the history around `seq` and calls `then`, unless a later navigation supersedes it. Errors
+   * are shown only if the user initiated the fetch (`asked`).
+   */
   private async fetch(seq: number, asked: boolean, then: (part: Log) => void) {
     const asking = (this.asking = {});
     const part = await loadAround(this.conversation, { around: seq }).catch((no: ApiError) => {
@@ -253,17 +275,23 @@ export class HistoryView {
     if (part) then(part);
   }
 
-  /** regain asks for what the person reads. If they scroll away from it meanwhile, fill asks again. */
+  /**
+   * regain refetches the visible messages after a sync dropped them from the log. If the user scrolls away
+   * in the meantime, fill calls it again.
+   */
   private regain() {
     const { first } = this.page;
     void this.fetch(first, false, (part) => {
       if (this.page.first !== first && !find(part, this.page.first)) return;
       this.enter(part);
-      if (this.lost()) this.rows = []; // They are deleted.
+      if (this.lost()) this.rows = []; // The visible messages were deleted.
     });
   }
 
-  /** go leads to a message, wherever it is; if it is gone, to the next one. The page gets so many neighbours on each side. */
+  /**
+   * go scrolls to a message, fetching it if needed, or to the next message if it was deleted. It renders
+   * `neighbours` messages on each side.
+   */
   private go(seq: number, neighbours: number, asked: boolean, then: () => void) {
     const land = () => {
       const rows = messagesOf(this.log());
@@ -282,7 +310,7 @@ export class HistoryView {
     });
   }
 
-  /** toFresh leads to where the person has stopped reading. */
+  /** toFresh scrolls to the first unread message. */
   private toFresh(asked = false) {
     const seq = this.unread();
     if (seq === Infinity) return;
@@ -293,7 +321,7 @@ export class HistoryView {
     });
   }
 
-  /** jump follows a link to a message. */
+  /** jump scrolls to a linked message and highlights it. */
   jump(seq: number) {
     this.go(seq, step, true, () => {
       this.reader = { ...this.reader, is: 'visiting' };
@@ -302,7 +330,10 @@ export class HistoryView {
     });
   }
 
-  /** readElsewhere moves the line of new messages when another device has read past it. If nothing is left, who has not scrolled goes to the end. */
+  /**
+   * readElsewhere moves the unread divider after another device reads past it. If nothing remains unread
+   * and the user has not scrolled, it jumps to the bottom.
+   */
   readElsewhere(stays: boolean) {
     if (!this.fresh || (this.state().read ?? 0) <= Math.max(this.fresh.after, this.reader.passed)) return;
     this.drawLine();
@@ -310,24 +341,30 @@ export class HistoryView {
     else this.toEnd();
   }
 
-  /** wrote follows the person to what they have just written, at some time. */
+  /**
+   * wrote scrolls to the bottom when the user sends a message. `at` is the time of their latest pending
+   * message.
+   */
   wrote(at: number) {
     if (at > this.written && this.drawn) this.toNow();
     this.written = Math.max(this.written, at);
   }
 
-  /** up goes to the first unread message, from beyond it. */
+  /** up scrolls back to the first unread message. */
   up() {
     this.toFresh(true);
   }
 
-  /** down goes to the newest message. From an old one to which a link has led, it first stops at those that are unread. */
+  /**
+   * down scrolls to the latest message. After a link to an older message, it stops at the first unread
+   * message instead.
+   */
   down() {
     if (this.linked && this.page.first < (this.state().read ?? 0) && this.unread() < Infinity) this.toFresh(true);
     else this.toNow();
   }
 
-  /** toNow goes to the newest message, because the person wants that: all before it counts as read. */
+  /** toNow scrolls to the latest message at the user's request, and treats all earlier messages as read. */
   private toNow() {
     this.reader = { passed: this.state().head ?? 0, is: 'reading' };
     this.toEnd();

@@ -1,26 +1,30 @@
-// A window is the part of a log that is on the page. These functions change nothing.
+// Pure functions for the window, which is the range of messages rendered in the DOM.
 
 import { messagesOf, type Log, type Message } from '../store/log.ts';
 
+/** Window is an inclusive range of seqs. `to` is Infinity when it includes new messages. */
 export interface Window {
   from: number;
   to: number;
-} // seqs; Infinity: up to now
+}
 
-/** A window moves by this many messages when less than so many screens are left. */
+/** The window slides by `step` messages when fewer than `screens` screen heights of content remain. */
 export const step = 60;
 export const screens = 2;
 
-/** maxMessagesFor is how many messages the page holds if a screen has room for so many. With fewer, a tall screen would want more at both ends for ever. */
+/**
+ * maxMessagesFor returns the maximum window size, given how many messages fit on the screen. A smaller
+ * window would slide back and forth endlessly on a tall screen.
+ */
 export const maxMessagesFor = (screenful: number) => Math.max(240, step + (2 * screens + 3) * screenful);
 
 export const messagesInWindow = (log: Log, { from, to }: Window) =>
   messagesOf(log).filter((m) => m.seq >= from && m.seq <= to);
 
-/** lastOf is the window with so many of the newest messages. */
+/** lastOf returns a window over the latest `count` messages. */
 export const lastOf = (rows: Message[], count: number): Window => ({ from: rows.at(-count)?.seq ?? 0, to: Infinity });
 
-/** between is the window from one message of a log to another, by their indexes. */
+/** between returns the window between two message indexes in a log. */
 export function between(log: Log, first: number, last: number): Window {
   const rows = messagesOf(log);
   return {
@@ -29,7 +33,10 @@ export function between(log: Log, first: number, last: number): Window {
   };
 }
 
-/** slideWindow is the window with more on one side of the rows that are shown, and nothing if the log has no more there. */
+/**
+ * slideWindow extends the window by one step, trimming the other end to stay within `most`. It returns
+ * undefined if no more messages are loaded in that direction.
+ */
 export function slideWindow(log: Log, shown: Message[], way: 'before' | 'after', most: number): Window | undefined {
   const rows = messagesOf(log);
   const [first, last] = [rows.indexOf(shown[0]!), rows.indexOf(shown.at(-1)!)];

@@ -1,4 +1,4 @@
-// What the person has paired with their phone. Only an app on a phone can pair; here they rename and unpair.
+// Lists, renames and unpairs accessories. Pairing requires a phone app.
 
 import { useSignal } from '@preact/signals';
 import type { Accessory, ListAccessoriesResponse } from '../api/types.gen.ts';
@@ -26,7 +26,7 @@ const paired = userResource<ListAccessoriesResponse>({
   events: ['AccessoriesChanged'],
   async ask(call) {
     const { accessories, log } = await call('Accessories.List', {});
-    return { accessories: accessories?.map(({ id, name, at }) => ({ id, name, at })), log }; // A browser needs no fingerprints.
+    return { accessories: accessories?.map(({ id, name, at }) => ({ id, name, at })), log }; // Don't cache fingerprints; they are unused here.
   },
 });
 
@@ -62,7 +62,7 @@ function Edit({ accessory: { id, name: old = '' } }: { accessory: Accessory }) {
   const name = useSignal(old);
   const end = (done: Promise<unknown>) => {
     closeSheet();
-    done.catch(() => {}); // The page shows the server's sentence.
+    done.catch(() => {}); // The outbox already shows the error in a toast.
   };
   return (
     <Sheet title={old}>

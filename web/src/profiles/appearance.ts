@@ -1,4 +1,4 @@
-// Light, dark, or as the system is. It is known before anything is drawn.
+// The theme setting. It is applied before the first render.
 
 import { signal } from '@preact/signals';
 
@@ -11,7 +11,7 @@ const chosen = (): Theme => {
     const there = localStorage.getItem(place);
     return there === 'light' || there === 'dark' ? there : 'system';
   } catch {
-    return 'system'; // Without storage it was not chosen.
+    return 'system'; // Storage is blocked.
   }
 };
 
@@ -23,7 +23,7 @@ export function setTheme(next: Theme) {
   try {
     localStorage.setItem(place, next);
   } catch {
-    /* It lasts as long as the page. */
+    /* Storage is blocked; the theme lasts until reload. */
   }
 }
 
@@ -32,7 +32,7 @@ function show() {
   if (theme.value === 'system') delete dataset.theme;
   else dataset.theme = theme.value;
   for (const bar of document.querySelectorAll<HTMLMetaElement>('meta[name=theme-color]')) {
-    // The browser's own bars.
+    // Match the browser's toolbar color to the theme.
     const of = bar.dataset.of!;
     bar.media = theme.value === 'system' ? `(prefers-color-scheme: ${of})` : of === theme.value ? 'all' : 'not all';
   }
@@ -40,7 +40,7 @@ function show() {
 
 show();
 addEventListener('storage', (event) => {
-  // It was changed in another tab.
+  // Apply theme changes made in other tabs.
   if (event.key !== place) return;
   theme.value = chosen();
   show();

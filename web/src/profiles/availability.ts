@@ -1,13 +1,13 @@
-// Whether somebody can have a username. The server knows the rules, and says them.
+// Username availability checks. The server validates the format and supplies the error message.
 
 import type { ApiError } from '../api/socket.ts';
 
 export type Availability =
   | { is: 'empty' | 'mine' | 'free' | 'taken' }
   | { is: 'wrong'; why: string }
-  | { is: 'unknown' }; // There is no connection.
+  | { is: 'unknown' }; // The check failed, for example while offline.
 
-/** checkUsername asks who has a name. */
+/** checkUsername determines a username's availability by looking up its owner. */
 export async function checkUsername(
   name: string,
   me: string,
@@ -26,7 +26,7 @@ export async function checkUsername(
   }
 }
 
-/** debounceLatest calls back with the answer to the last question only, and asks when there was no other for a moment. */
+/** debounceLatest debounces `ask` by `moment` ms, and passes only the latest call's result to `answered`. */
 export function debounceLatest<Q, A>(ask: (question: Q) => Promise<A>, answered: (answer: A) => void, moment: number) {
   let last = 0;
   return (question: Q) => {

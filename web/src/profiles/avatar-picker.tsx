@@ -1,4 +1,4 @@
-// Images to choose from: a photo of the person's own, or one of the drawings that come with Kith.
+// The sheet for uploading a profile photo or choosing a built-in illustration.
 
 import { openFilePicker } from '../files/picker.ts';
 import { Avatar } from '../ui/avatar.tsx';
@@ -40,7 +40,7 @@ export function AvatarPicker() {
   const now = person(me.value);
   const choose = (avatar: string) => {
     closeSheet();
-    void updateProfile({ avatar }).catch(() => {}); // The refusal is on the screen.
+    void updateProfile({ avatar }).catch(() => {}); // The outbox already shows the error in a toast.
   };
   const upload = () =>
     openFilePicker('image/*', false, async ([photo]) => (await import('../files/crop.tsx')).cropAvatar(photo!));

@@ -1,12 +1,15 @@
-// Why the server has ended the connection for good, by its code: below 3000 are the SDK's own,
-// the others are listed in docs/requests.md and in gateway/session.
+// Maps terminal disconnect codes to the reason shown on the sign-in screen. Codes below 3000 come from the
+// SDK; the rest are defined in docs/requests.md and gateway/session.
 
 import { codeExpired, codeSignedOut } from '../api/socket.ts';
 
-/** codeRestricted is the code for people who have to do something first. */
+/**
+ * codeRestricted means that the user must meet a requirement, such as accepting the terms, before
+ * connecting.
+ */
 export const codeRestricted = 4503;
 
-/** deletedRoute is the end of the address of the page that follows when somebody has deleted their account. */
+/** deletedRoute is the URL fragment of the screen shown after account deletion. */
 export const deletedRoute = '#deleted';
 
 export type SignInReason = 'signedOut' | 'expired' | 'invalid' | 'replaced' | 'exposed' | 'other';
@@ -22,5 +25,5 @@ const reasons: Record<number, SignInReason> = {
   [codeSignedOut]: 'signedOut',
 };
 
-/** signInReason is why somebody is asked to sign in. On a first visit there is no reason. */
+/** signInReason returns the reason for a close code, or undefined for code 0, as on a first visit. */
 export const signInReason = (code: number): SignInReason | undefined => (code ? (reasons[code] ?? 'other') : undefined);

@@ -1,4 +1,4 @@
-// Where the person is signed in. They can sign out any device from here.
+// The settings page for listing and signing out devices.
 
 import { signal } from '@preact/signals';
 import type { DeviceItem } from '../api/types.gen.ts';
@@ -13,14 +13,14 @@ import { formatTime, formatDateTime, t } from '../i18n/all.ts';
 import { Accessories } from './accessories.tsx';
 import { signOut } from './storage.tsx';
 
-/** devices are where the person is signed in, this one first, then the latest; undefined: not known yet. */
+/** devices lists this device first, then the rest by most recent connection. It is undefined until loaded. */
 export const devices = signal<readonly DeviceItem[] | undefined>(undefined);
 
 export async function fetchDevices() {
   try {
     devices.value = sorted((await call('Devices.List', {})).devices ?? [], here());
   } catch {
-    /* Offline: what was known is shown. */
+    /* Offline: keep the cached list. */
   }
 }
 
@@ -42,11 +42,11 @@ export const sorted = (list: readonly DeviceItem[], first: string | undefined) =
       Number(b.device_id === first) - Number(a.device_id === first) || (b.connected_at ?? 0) - (a.connected_at ?? 0),
   );
 
-/** nameOf is what people recognise a device by; its id, if it never said more. */
+/** nameOf returns a device's display name, falling back to its ID. */
 const nameOf = (d: DeviceItem) =>
   d.model && d.os ? t.modelOn(d.model, d.os) : d.model || d.os || d.app || d.device_id!;
 
-/** send signs out, and shows it at once. */
+/** send signs out devices and optimistically removes them from the list. */
 function send(which: { device_id: string } | { all_others: true }) {
   devices.value = devices.value?.filter(
     (d) => d.device_id === here() || ('device_id' in which && d.device_id !== which.device_id),
@@ -92,7 +92,7 @@ export function Devices() {
   );
 }
 
-/** The server knows only within which hour a device has connected. */
+/** The server records connection times only to the hour. */
 const hour = 3_600_000;
 
 function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {

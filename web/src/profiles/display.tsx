@@ -1,4 +1,4 @@
-// How Kith looks on this device: light or dark, and in which language.
+// The theme and language settings pages.
 
 import { Radio, Rows } from '../ui/rows.tsx';
 import { language, languages, setLanguage, t, type Language as Tongue } from '../i18n/all.ts';

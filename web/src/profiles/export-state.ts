@@ -1,11 +1,12 @@
-// A copy of everything about the person. When a device asks for one, all others say so: a thief may have it.
+// Tracks account data exports. When one device requests an export, the other devices show a warning in
+// case the account is compromised.
 
 import { effect } from '@preact/signals';
 import type { GetExportResponse } from '../api/types.gen.ts';
 import { session } from '../api/session.ts';
 import { userResource } from '../store/resource.ts';
 
-/** exportState says when it can be downloaded, or when the next one can be asked for. */
+/** exportState holds the times at which the export can be downloaded or a new one can be requested. */
 export const exportState = userResource<GetExportResponse>({
   key: 'copy',
   first: {},
@@ -15,7 +16,7 @@ export const exportState = userResource<GetExportResponse>({
 });
 
 const place = 'kith-copy';
-let shown = ''; // During this visit.
+let shown = ''; // Identifies the last warning shown since the page loaded.
 
 function answered(): string | null {
   try {
@@ -25,12 +26,15 @@ function answered(): string | null {
   }
 }
 
-/** dismissExportWarning keeps the warning that is shown from coming back. Closing the page does not. */
+/**
+ * dismissExportWarning permanently dismisses the current warning, which otherwise reappears on each page
+ * load.
+ */
 export function dismissExportWarning() {
   try {
     localStorage.setItem(place, shown);
   } catch {
-    /* It is said once for each visit. */
+    /* Storage is blocked; the warning reappears after a reload. */
   }
 }
 

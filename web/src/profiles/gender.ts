@@ -1,13 +1,13 @@
-// What people say about their gender: one of a few words that every language has, or their own.
+// The profile's gender field, which holds either a translatable preset or free text.
 
 import { t } from '../i18n/all.ts';
 
 const known = () => Object.entries(t.genders);
 
-/** genderOf says it in the language of the page, if it is one of the known words. */
+/** genderOf translates a preset value and returns free text unchanged. */
 export const genderOf = (said: string) => known().find(([word]) => word === said)?.[1] ?? said;
 
-/** normalizeGender is what the server keeps of what the person has written. */
+/** normalizeGender converts a translated preset to its stored value and returns free text unchanged. */
 export const normalizeGender = (written: string) =>
   known().find(([, here]) => here.toLowerCase() === written.toLowerCase())?.[0] ?? written;
 

@@ -1,4 +1,4 @@
-// Opens what the profiles show above the page. Each is loaded when it is first opened.
+// Lazy-loads the profile and keyboard shortcut sheets.
 
 import type { ComponentType } from 'preact';
 import { openSheet } from '../ui/sheet.tsx';
@@ -10,10 +10,10 @@ const show = (load: Promise<ComponentType>) =>
     lastError.value = t.notLoaded;
   });
 
-/** openShortcuts shows which keys do something. */
+/** openShortcuts opens the list of keyboard shortcuts. */
 export const openShortcuts = () => show(import('./shortcuts.tsx').then((m) => m.ShortcutSheet));
 
-/** openPerson shows who somebody is, and leads to a chat with them. */
+/** openPerson opens a user's profile sheet. */
 export const openPerson = (id: string) =>
   show(
     import('./person.tsx').then(({ Person }) => () => <Person id={id} />),

@@ -1,4 +1,4 @@
-// Who somebody is: what they say about themselves, whether they are there, and what one can do.
+// A user's profile sheet, with their details, presence and available actions.
 
 import type { ComponentChildren } from 'preact';
 import { connected } from '../api/socket.ts';
@@ -54,7 +54,7 @@ export function Person({ id }: { id: string }) {
   );
 }
 
-/** ProfileHeader is how somebody looks to whom this card was given. */
+/** ProfileHeader renders the avatar, name and other fields of a user's card. */
 export function ProfileHeader({ person: p, children }: { person: Known; children?: ComponentChildren }) {
   const there = presenceLabel(p.presence);
   const name = nameOf(p);

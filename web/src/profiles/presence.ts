@@ -1,4 +1,4 @@
-// Who is there now. The server sends the cards of the people whom this device follows.
+// Presence subscriptions. The server pushes card updates for each subscribed user.
 
 import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -8,20 +8,26 @@ import { chats, person, setWatchedPerson, unwatchPerson } from '../store/state.t
 import { onEvent, fetchProfiles } from '../store/sync.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
 
-/** So many of the latest directs show who is there. */
+/** Number of recent direct chats whose peers are subscribed to automatically. */
 const latest = 30;
-/** So many people are followed at once: those who were on the screen last. */
+/** Maximum number of subscriptions. The least recently displayed users are dropped first. */
 const most = 200;
 const followed = new Map<string, { via?: number; wrote?: boolean; leave: () => void }>();
 
-/** presenceLabel says it in words; nothing, if it is not known. */
+/**
+ * presenceLabel returns a label such as "online" or "last seen recently", or an empty string if presence
+ * is unknown.
+ */
 export function presenceLabel(presence: PersonPresence | undefined): string {
   if (presence?.roughly) return t.roughly[presence.roughly];
-  if (presence?.online) return connected.value ? presence.status || t.online : ''; // Without a connection nobody knows.
+  if (presence?.online) return connected.value ? presence.status || t.online : ''; // Online status is stale while disconnected.
   return presence?.last_seen ? t.lastSeen(formatShortTime(presence.last_seen)) : '';
 }
 
-/** subscribePresence keeps the cards of people up to date. via is a chat in which they are, too: who shares one may see more. */
+/**
+ * subscribePresence subscribes to users' cards. `via` is a chat shared with them, which may grant access
+ * to more fields.
+ */
 export function subscribePresence(via: number | undefined, users: readonly string[]) {
   if (!connected.value) return;
   for (const id of users) {
@@ -30,7 +36,7 @@ export function subscribePresence(via: number | undefined, users: readonly strin
       one?.leave();
       one = { via, leave: watchPerson(id, via, setWatchedPerson, () => forget(id)) };
     }
-    followed.delete(id); // The last one is the latest.
+    followed.delete(id); // Reinsert to mark as most recently used.
     followed.set(id, one);
   }
   for (const [id, { leave }] of followed) {
@@ -45,19 +51,20 @@ function forget(id: string) {
   unwatchPerson(id);
 }
 
-/** usePresence follows people while a screen is open. */
+/** usePresence fetches and subscribes to the cards of the users that a screen shows. */
 export function usePresence(users: readonly string[], via: number | undefined) {
   useEffect(() => {
     if (!connected.value) return;
-    void fetchProfiles(users, via); // What is kept of them may be old.
+    void fetchProfiles(users, via); // Cached cards may be stale.
     subscribePresence(via, users);
   }, [users.join(), via, connected.value]);
 }
 
-/** startPresence follows the people of the latest directs. */
+/** startPresence subscribes to the peers of the most recent direct chats. */
 export function startPresence() {
   onEvent((event) => {
-    // Whoever was added to a group is known there from their first message on.
+    // A user who was added to a group shares exact presence there only after their first message, so
+    // resubscribe when it arrives.
     if (event.type !== 'MessageSent') return;
     const { by = '', conversation } = event;
     const one = followed.get(by);
@@ -75,7 +82,7 @@ export function startPresence() {
       .map((d) => d.peer)
       .sort()
       .join(),
-  ); // Their order alone changes nothing.
+  ); // Sorted, so that reordering chats doesn't rerun the effect.
   effect(() => {
     if (connected.value && peers.value)
       for (const d of directs.peek()) subscribePresence(d.conversation_id!, [d.peer!]);

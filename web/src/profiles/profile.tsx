@@ -1,4 +1,4 @@
-// What the person says about themselves. Each field is saved when it is left.
+// The profile settings page. Each field is saved on blur.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -87,7 +87,7 @@ interface FieldProps {
   save: (text: string) => Promise<void>;
 }
 
-/** Field keeps what was written when the server refuses it, and says why. */
+/** Field is a text input that saves on blur. If saving fails, it keeps the text and shows the error. */
 function Field({ says, value = '', hint, complete = 'off', among, save }: FieldProps) {
   const text = useSignal<string | undefined>(undefined);
   const refused = useSignal('');
@@ -100,7 +100,7 @@ function Field({ says, value = '', hint, complete = 'off', among, save }: FieldP
         await save(next);
       } catch (e) {
         refused.value = (e as ApiError).message;
-        lastError.value = ''; // It is said here.
+        lastError.value = ''; // Show the error inline instead of in a toast.
         return;
       }
     }

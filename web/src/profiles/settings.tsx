@@ -1,4 +1,4 @@
-// Settings: a list, and beside it the page that is open. A phone shows one of them.
+// The settings screen: a menu beside the selected page. Phones show one pane at a time.
 
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -36,7 +36,7 @@ const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
-/** The profile is above the list. */
+/** Settings pages in menu order. The profile has its own row above the menu. */
 const pages: Record<keyof typeof t.settingsPages, Page> = {
   profile: { icon: 'people', page: Profile, beside: OwnCard },
   notifications: { icon: 'bell', page: Notifications, beside: NotificationPreview },
@@ -125,7 +125,7 @@ function OwnProfileRow({ open }: { open: boolean }) {
   );
 }
 
-/** OwnCard shows the person what others see of them. */
+/** OwnCard previews the user's profile as other users see it. */
 function OwnCard() {
   return (
     <aside class="seen" aria-label={t.howYouLook}>

@@ -1,4 +1,4 @@
-// The keys that do something.
+// The keyboard shortcut reference.
 
 import { Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';

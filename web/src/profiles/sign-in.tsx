@@ -1,5 +1,5 @@
-// Where somebody signs in: on their first visit, and when the server has ended the connection
-// for good. The address still says where they were. What they have not sent stays, unless the device was signed out.
+// The sign-in screen, shown on a first visit and after a terminal disconnect. The current route is
+// preserved. The outbox is also kept, unless the device was signed out.
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -22,11 +22,11 @@ const required = () => import('../legal/onboarding.tsx');
 export function SignIn() {
   const why = signInReason(closeCode.value);
   useEffect(() => {
-    if (why === 'expired' || why === 'invalid') retireWriter(); // With such a token it would never hear of a sign-out, or of what was deleted.
+    if (why === 'expired' || why === 'invalid') retireWriter(); // Drop the cache, since deletions and sign-outs can no longer reach this tab.
     if (closeCode.value !== codeSignedOut) return;
     closeSheet();
     void stopPush();
-    clearSession(); // Somebody else may have the device now.
+    clearSession(); // The device may be lost or stolen.
     void erase();
   }, [closeCode.value]);
   useEffect(() => void fetchSignInMethods(), []);
@@ -83,11 +83,11 @@ export function SignIn() {
 
 function enter(next: Session) {
   if (me.value)
-    location.reload(); // Nothing of whoever was here before is left in the page.
+    location.reload(); // Clear the previous user's data from memory.
   else void startSync(next);
 }
 
-/** Link takes a sign-in link, or the token in it. */
+/** Link is the form for pasting a sign-in link or token. */
 function Link() {
   const text = useSignal('');
   const wrong = useSignal(false);

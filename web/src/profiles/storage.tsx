@@ -1,4 +1,4 @@
-// What is kept on this device, and how it gets rid of it.
+// Storage settings and sign-out, both of which can erase local data.
 
 import { signal } from '@preact/signals';
 import { signOutDevice } from '../api/http.ts';
@@ -13,14 +13,14 @@ import { erase, eraseCache, savedPlaces } from '../store/persist.ts';
 import { outbox } from '../store/outbox.ts';
 import { formatBytes, t } from '../i18n/all.ts';
 
-/** storageUsage is how many bytes there are; 0: the browser does not say. */
+/** storageUsage is the browser's estimate in bytes, or 0 if unavailable. */
 export const storageUsage = signal(0);
 
 export async function estimateStorage() {
-  storageUsage.value = (await navigator.storage?.estimate?.())?.usage ?? 0; // Browsers say it only on pages with TLS and on loopback.
+  storageUsage.value = (await navigator.storage?.estimate?.())?.usage ?? 0; // Available only on HTTPS and localhost.
 }
 
-/** losing adds what would be lost to an explanation. */
+/** losing appends a warning about unsent changes, if there are any. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
 const leaving = () =>
@@ -39,7 +39,7 @@ export const signOut = () =>
     location.assign(location.pathname);
   });
 
-/** forgetAll deletes what is kept, and begins anew. */
+/** forgetAll asks for confirmation, then clears the cache and reloads. */
 const forgetAll = () =>
   confirm(
     t.forgetHere,

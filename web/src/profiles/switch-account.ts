@@ -1,4 +1,4 @@
-// A sign-in link was opened where somebody is signed in already.
+// Handles a sign-in link that is opened while a user is already signed in.
 
 import { adoptSession, type Session } from '../api/session.ts';
 import { confirm } from '../ui/sheet.tsx';

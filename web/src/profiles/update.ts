@@ -6,7 +6,7 @@ import { updatePeople, me, person } from '../store/state.ts';
 
 type ProfileChange = Omit<Request<'Profiles.Change'>, 'request_id'>;
 
-/** updateProfile changes the profile at once, and back if the server refuses. */
+/** updateProfile applies a change immediately, and rolls it back if the server rejects it. */
 export async function updateProfile(change: ProfileChange) {
   const old = person(me.value);
   const before = Object.fromEntries(Object.keys(change).map((k) => [k, old[k as keyof ProfileChange]]));

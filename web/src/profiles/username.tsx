@@ -1,4 +1,4 @@
-// The name by which others find the person. While they write, the server says whether it is free.
+// The username editor, which checks availability as the user types.
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
@@ -12,13 +12,16 @@ import { fetchProfiles } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
 import { debounceLatest, checkUsername, type Availability } from './availability.ts';
 
-/** Nobody is asked about a name for so long after a key. */
+/** Debounce delay for availability checks, in ms. */
 const pause = 250;
 
 const find = (username: string) => call('Profiles.Find', { username });
 const again = () => void fetchProfiles([me.value]);
 
-/** rename asks who it is, if the server wants that: some people sign in with their name. */
+/**
+ * rename claims or removes a username. The server may require reauthentication, because a username can be
+ * used to sign in.
+ */
 const rename = (method: 'Profiles.ClaimName' | 'Profiles.DropName', username: string) =>
   void enqueue(method, { username }).catch(async (no: ApiError) => {
     again();
@@ -50,7 +53,7 @@ export function Username() {
     known.value = undefined;
     look(text.value);
   };
-  const claimable = known.value?.is === 'free' || (known.value?.is === 'mine' && text.value !== now); // Their own, written differently.
+  const claimable = known.value?.is === 'free' || (known.value?.is === 'mine' && text.value !== now); // Allow changing the capitalization of the current name.
   const claim = (e: Event) => {
     e.preventDefault();
     const username = text.value;

@@ -1,4 +1,5 @@
-// This browser's subscription to its maker's push service, and the notifications that it shows. worker.ts gets the pushes.
+// Manages this browser's Web Push subscription, app badge and displayed notifications. The service worker
+// receives the pushes; see notify.ts.
 
 import { computed, effect, signal, untracked } from '@preact/signals';
 import { call, connected, ApiError } from '../api/socket.ts';
@@ -13,17 +14,20 @@ import { language } from '../i18n/index.ts';
 import { setPushEnabled, pushEnabled } from './entry.ts';
 import type { PushPayload, LockName } from './types.ts';
 
-/** purpose names the consent. */
+/** purpose is the consent purpose for push notifications. */
 export const purpose = 'push';
 
-/** Browsers have these only on pages with TLS and on loopback, and an iPhone only for a page on its home screen. */
+/**
+ * supported is true if Web Push is available. It requires HTTPS or localhost and, on iOS, installation on
+ * the Home Screen.
+ */
 export const supported = 'serviceWorker' in navigator && 'PushManager' in self && 'Notification' in self;
 
 export const permission = signal(supported ? Notification.permission : 'default');
 const readPermission = () => {
   if (supported) permission.value = Notification.permission;
 };
-addEventListener('focus', readPermission); // It is changed in the browser's settings.
+addEventListener('focus', readPermission); // The user may have changed it in the browser's settings.
 
 export const push = userResource<GetPushResponse | undefined>({
   key: 'push',
@@ -36,19 +40,25 @@ export const push = userResource<GetPushResponse | undefined>({
 
 export const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** changePushSettings changes settings of all the person's devices. The language and the time zone are those of the device that has done so last. */
+/**
+ * changePushSettings updates the account-wide push settings. It also sets the language and time zone from
+ * this device.
+ */
 export function changePushSettings(change: PushSettings) {
   const settings = { ...push.peek()?.settings, ...change, language: language.peek(), time_zone: timeZone() };
-  push.does('Push.SetSettings', { settings }).catch(() => {}); // The page shows the server's sentence.
+  push.does('Push.SetSettings', { settings }).catch(() => {}); // The outbox already shows the error in a toast.
 }
 
-/** requestPermission asks the browser, which asks the person. Browsers allow that only directly after a click. */
+/** requestPermission shows the browser's notification prompt. It must be called from a user gesture. */
 export async function requestPermission(): Promise<boolean> {
   permission.value = await Notification.requestPermission();
   return permission.value === 'granted';
 }
 
-/** register gives the server this browser's address. It bypasses the outbox, which could send an address that has ended since. */
+/**
+ * register sends this browser's push subscription to the server. It bypasses the outbox, which could
+ * replay an expired subscription later.
+ */
 export async function register() {
   const { vapid_key = '' } = await call('Push.Get', {});
   const { endpoint, keys } = (await subscription(vapid_key)).toJSON();
@@ -58,7 +68,10 @@ export async function register() {
   });
 }
 
-/** subscription returns the one that there is, unless it is for another key of the server. */
+/**
+ * subscription returns the existing push subscription, or creates one if there is none for the server's
+ * VAPID key.
+ */
 async function subscription(vapid: string): Promise<PushSubscription> {
   const key = Uint8Array.from(atob(vapid.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
   const { pushManager } = await navigator.serviceWorker.ready;
@@ -68,10 +81,13 @@ async function subscription(vapid: string): Promise<PushSubscription> {
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
 }
 
-/** unsubscribe needs no server: the push service tells it that the address has ended. */
+/**
+ * unsubscribe turns off push in this browser. It makes no API call, because the push service reports the
+ * expired subscription to the server.
+ */
 export async function unsubscribe() {
   setPushEnabled(false);
-  void navigator.clearAppBadge?.().catch(() => {}); // Only an installed page has a badge.
+  void navigator.clearAppBadge?.().catch(() => {}); // Only installed apps have a badge.
   await close(() => true);
   await (await (await navigator.serviceWorker.getRegistration())?.pushManager.getSubscription())?.unsubscribe();
 }
@@ -82,7 +98,10 @@ const close = (which: (push: PushPayload) => boolean) =>
     for (const shown of (await registration?.getNotifications()) ?? []) if (which(shown.data)) shown.close();
   });
 
-/** renewed says that the server has this browser's address from this visit. Browsers change it, and the server forgets old ones. */
+/**
+ * renewed is true once the subscription has been registered since the page loaded. Browsers rotate
+ * subscriptions and the server expires them, so every load registers again.
+ */
 export const renewed = signal(false);
 
 function renew() {
@@ -91,17 +110,17 @@ function renew() {
       renewed.value = true;
     },
     (no) => {
-      if (no instanceof ApiError && no.code === 'denied') void unsubscribe(); // The consent was withdrawn elsewhere. After anything else the next connection tries again.
+      if (no instanceof ApiError && no.code === 'denied') void unsubscribe(); // Consent was withdrawn. Other errors are retried on reconnect.
     },
   );
 }
 
 const active = computed(() => pushEnabled.value && permission.value === 'granted');
 
-/** isRead says that the person has seen what a notification is about. */
+/** isRead reports whether the user has seen the subject of a notification. */
 function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
   const at = route.peek();
-  if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // A reminder is of a message that was read long ago.
+  if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // Reminders refer to already read messages, so ignore the read marker.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
   if (!post) return seq <= (dialog(conversation_id)?.state?.read ?? -1);
   return at.at === 'tribes'
@@ -109,7 +128,7 @@ function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
     : at.at === 'chat' && at.conversation === conversation_id && at.seq === post;
 }
 
-/** The badge counts as the server's does: the unread messages in all that is not muted. */
+/** The number of unread messages in unmuted chats. This matches the server's badge count. */
 const badge = computed(() =>
   [...chats.value, ...archived.value, ...tribes.value].reduce(
     (n, d) => n + (isMuted(d) ? 0 : (d.state?.unread ?? 0)),

@@ -1,22 +1,26 @@
-// What every page does for notifications: it tells the server when the person is looking, and loads the rest if they are on.
+// The push code in the initial bundle. It reports foreground state to the server, and loads device.ts if
+// notifications are on.
 
 import { effect, signal } from '@preact/signals';
 import { call, connected } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import { navigate } from '../route.ts';
 
-/** A browser has one subscription, and its tabs can be several people. This says whose it is. */
+/**
+ * Storage key for the account that owns the push subscription. Tabs can use different accounts, but a
+ * browser has only one subscription.
+ */
 const place = 'kith-push';
 const who = () => `${session()?.tenant}/${session()?.user}`;
 
-/** pushEnabled says that this person has turned notifications on in this browser. */
+/** pushEnabled is true if the current user has turned on notifications in this browser. */
 export const pushEnabled = signal(false);
 
 function readWanted() {
   try {
     pushEnabled.value = localStorage.getItem(place) === who();
   } catch {
-    /* Without storage there is no worker either. */
+    /* Storage is blocked, so service workers and push are unavailable. */
   }
 }
 
@@ -26,12 +30,15 @@ export function setPushEnabled(on: boolean) {
   pushEnabled.value = on;
 }
 
-/** stopPush is for who leaves this browser: the next person must not get their notifications. */
+/**
+ * stopPush unsubscribes on sign-out, so that the browser's next user does not see this account's
+ * notifications.
+ */
 export async function stopPush() {
-  if (pushEnabled.value) await import('./device.ts').then((m) => m.unsubscribe()).catch(() => {}); // The server forgets the token with the device.
+  if (pushEnabled.value) await import('./device.ts').then((m) => m.unsubscribe()).catch(() => {}); // The server also deletes the token on sign-out.
 }
 
-/** The server believes for a minute that the person is looking. It is told again after so many ms. */
+/** Heartbeat interval in ms. The foreground state expires on the server after 1 minute. */
 const remind = 45_000;
 
 export function startPush() {
@@ -41,10 +48,10 @@ export function startPush() {
   };
   for (const type of ['focus', 'blur', 'visibilitychange']) addEventListener(type, look);
   look();
-  const tell = (foreground: boolean) => void call('Push.SetForeground', { foreground }).catch(() => {}); // At worst there is a notification too many.
+  const tell = (foreground: boolean) => void call('Push.SetForeground', { foreground }).catch(() => {}); // A failure causes at most a redundant notification.
   effect(() => {
     if (!looking.value || !connected.value) return;
-    void pushEnabled.value; // The server notes it only for people who have a token.
+    void pushEnabled.value; // Resend when push is enabled; the server ignores users without a token.
     tell(true);
     const timer = setInterval(() => tell(true), remind);
     return () => {
@@ -59,5 +66,5 @@ export function startPush() {
   readWanted();
   effect(() => {
     if (pushEnabled.value) import('./device.ts').catch(() => {});
-  }); // Without a network the next visit does it.
+  }); // If offline, the next page load retries.
 }

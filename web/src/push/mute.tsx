@@ -1,4 +1,4 @@
-// The rows by which a person says whether one conversation notifies them.
+// Per-chat notification settings.
 
 import { forever, mute } from '../dialogs/menu.ts';
 import { Lazy } from '../ui/lazy.tsx';

@@ -1,4 +1,5 @@
-// In a large conversation only mentions are pushed, unless the member wants everything.
+// The switch that enables notifications for all messages in a large conversation. By default, only
+// mentions notify.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -16,7 +17,7 @@ export function NotifyAllSwitch({ conversation_id }: { conversation_id: number }
           now.value ??= on;
         },
         () => {},
-      ); // Until it is known, it cannot be changed.
+      ); // The switch stays disabled until its value loads.
   }, [connected.value]);
   const set = (on: boolean) => {
     now.value = on;

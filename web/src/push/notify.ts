@@ -1,4 +1,5 @@
-// The part of the worker that shows pushes. It runs without any page, and has no token: it never asks the server.
+// Push handling in the service worker. It can run with no tab open and has no access token, so it never
+// calls the API.
 
 import type { PushPayload, LockName } from './types.ts';
 
@@ -12,7 +13,7 @@ export function notify(worker: ServiceWorkerGlobalScope) {
     event.notification.close();
     event.waitUntil(open(worker, routeOf(event.notification.data)));
   });
-  // Only a page can give the server the new address. If none is open, the next one does.
+  // Ask open tabs to register the new subscription. If none is open, the next page load registers it.
   worker.addEventListener('pushsubscriptionchange', (event) =>
     event.waitUntil(
       pages(worker).then((all) => {
@@ -22,18 +23,21 @@ export function notify(worker: ServiceWorkerGlobalScope) {
   );
 }
 
-/** Safari ends a subscription after three pushes that show nothing. There a notification is replaced by one that says that the message is gone. */
+/**
+ * Safari revokes a subscription after 3 pushes that show no notification. In Safari, a retraction
+ * therefore replaces the notification with a placeholder instead of closing it.
+ */
 const mustShow = /Safari/.test(navigator.userAgent) && !/Chrome/.test(navigator.userAgent);
 
 async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayload) {
   const { type, tag, seq = 0, title, body, badge = 0 } = push;
   const [there] = await registration.getNotifications({ tag });
   const before: PushPayload | undefined = there?.data;
-  if ((before?.seq ?? 0) > seq) return; // It was overtaken.
-  void navigator.setAppBadge?.(badge).catch(() => {}); // Only an installed page has a badge.
+  if ((before?.seq ?? 0) > seq) return; // A newer push has already been shown.
+  void navigator.setAppBadge?.(badge).catch(() => {}); // Only installed apps have a badge.
   if (type !== 'show' && !(mustShow && body)) return there?.close();
   const silent = type !== 'show' || Boolean(push.silent);
-  // A duplicate makes no sound. Two security alerts can have the same text, so each of them does.
+  // Duplicates are silent. Security alerts always sound, because distinct alerts can have identical text.
   const renotify = !silent && (tag.startsWith('s:') || before?.seq !== push.seq || before?.body !== body);
   await registration.showNotification(title || 'Kith', {
     tag,
@@ -45,7 +49,7 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
   } as NotificationOptions);
 }
 
-/** routeOf returns the screen that a notification is about. */
+/** routeOf returns the route to open when a notification is clicked. */
 function routeOf({ conversation_id, seq, post, tag }: PushPayload) {
   if (tag === 'i') return '#/';
   if (tag === 's:sign-in') return '#/settings/devices';

@@ -1,4 +1,4 @@
-// Settings of notifications: whether this browser shows them, and what all the person's devices are told of.
+// The notification settings page, with a switch for this browser and account-wide preferences.
 
 import { batch, useSignal } from '@preact/signals';
 import { connected, ApiError } from '../api/socket.ts';
@@ -62,7 +62,10 @@ export function Notifications() {
   );
 }
 
-/** BrowserSwitch turns notifications on in this browser. That takes its permission, the person's consent, and its maker's service. */
+/**
+ * BrowserSwitch toggles notifications in this browser. Enabling them requires browser permission, the
+ * user's consent and a reachable push service.
+ */
 function BrowserSwitch() {
   const [busy, failure] = [useSignal(false), useSignal('')];
   const consent = consents.value.find((c) => c.purpose === purpose);
@@ -144,7 +147,7 @@ function Types({ settings: { muted_types: muted = [], mute_mentions } }: { setti
   );
 }
 
-/** In minutes after midnight: what quiet hours are at first, and the times that can be chosen. */
+/** Default quiet hours, in minutes after midnight. */
 const night = { quiet_from: 22 * 60, quiet_until: 7 * 60 };
 const halfHours = Array.from({ length: 48 }, (_, i) => i * 30);
 
@@ -188,7 +191,7 @@ function QuietHours({
   );
 }
 
-/** NotificationPreview shows what somebody would read who looks at the person's screen. */
+/** NotificationPreview shows a sample notification with the current preview setting. */
 export function NotificationPreview() {
   const preview = push.value?.settings?.preview;
   return (

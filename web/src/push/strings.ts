@@ -1,4 +1,4 @@
-// The strings of notifications. They are loaded with their screens, in the language of the page.
+// Lazy-loaded strings for notification settings, in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import './push.css';

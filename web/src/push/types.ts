@@ -12,7 +12,8 @@ export interface PushPayload {
 }
 
 /**
- * LockName names the lock under which the worker and the pages show or list notifications. A take-back must find what came just before
- * it, and Chromium forgets a notification if the list is read while it is being shown. It is a type, because the worker shares no code.
+ * LockName is the Web Lock that serializes showing and listing notifications. Without it, a retraction
+ * could miss its notification, and Chromium loses a notification if the list is read while it is being
+ * shown. It is a type because the service worker shares no runtime code with the app.
  */
 export type LockName = 'kith-notifications';

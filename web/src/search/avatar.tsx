@@ -1,4 +1,4 @@
-// The face of a tribe that was found by its name. Search knows no covers, so the tribe is asked.
+// A tribe's avatar in search results. Results omit the cover image, so it is fetched separately.
 
 import { call } from '../api/socket.ts';
 import { useFile } from '../files/fetch.ts';

@@ -1,4 +1,4 @@
-// What stands below the field while the person searches: the filters and, until they write, the people to whom they write most.
+// The filter bar below the search field. Frequent contacts are also shown while the search is empty.
 
 import { useEffect } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
@@ -13,7 +13,7 @@ import { periods } from './periods.ts';
 import { results } from './results.ts';
 import { strings } from './strings.ts';
 
-/** So many of the latest chats can be chosen. Any other is searched from its own header. */
+/** Number of recent chats in the chat filter. Older chats can be searched from their own header. */
 const latest = 200;
 
 export function SearchFilters() {
@@ -42,7 +42,10 @@ export function SearchFilters() {
   );
 }
 
-/** Filter looks like a chip. The browser's own list lies over it, which works with any keyboard, finger and screen reader. */
+/**
+ * Filter is a chip covered by an invisible native select, which provides keyboard, touch and screen reader
+ * support.
+ */
 function Filter({ of, among }: { of: keyof Filters; among: [string | number, string][] }) {
   const { name, any } = strings.filter[of];
   const now = among.find(([value]) => value === filters.value[of]);

@@ -1,4 +1,4 @@
-// The people to whom the person writes most. The server computes the list each time, and this device does not store it.
+// Frequent contacts. The server computes the list on request, and the client never persists it.
 
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -14,12 +14,12 @@ import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { strings } from './strings.ts';
 
-/** So many fit into one row. */
+/** Number of contacts that fit in one row. */
 const most = 5;
 
 const frequent = signal<FrequentResponse | undefined>(undefined);
 
-/** turn counts questions and changes: an answer is dropped if either came after its question. */
+/** Incremented by each fetch and local change, so that stale replies can be ignored. */
 let turn = 0;
 
 function ask() {
@@ -29,14 +29,14 @@ function ask() {
       if (mine === turn) frequent.value = now;
     },
     () => {},
-  ); // The list is only a shortcut.
+  ); // Suggestions are optional, so ignore errors.
 }
 
-/** change shows at once what the server is being told. */
+/** change updates the list optimistically, and refetches it if the request fails. */
 function change(next: FrequentResponse, told: Promise<unknown>) {
   turn++;
   frequent.value = next;
-  told.catch(ask); // The page shows the server's sentence.
+  told.catch(ask);
 }
 
 function useFrequent() {
@@ -54,7 +54,7 @@ export function FrequentContacts() {
       { people: people.filter((p) => p.conversation_id !== conversation_id) },
       enqueue('Search.ForgetFrequent', { conversation_id }),
     );
-    document.getElementById('search')!.focus(); // The button has gone.
+    document.getElementById('search')!.focus(); // The focused button was just removed.
   };
   return (
     <div class="often">
@@ -83,7 +83,7 @@ export function FrequentContacts() {
   );
 }
 
-/** FrequentSetting is a part of the page about privacy. */
+/** FrequentSetting is the privacy switch for frequent contact suggestions. */
 export function FrequentSetting() {
   const now = useFrequent();
   return (

@@ -1,11 +1,11 @@
-// What becomes of the messages that were found. These functions change nothing.
+// Pure functions for invalidating and highlighting message search results.
 
 import type { FoundMessage } from '../api/types.gen.ts';
 import type { SyncEvent } from '../store/sync.ts';
 
 export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;
 
-/** removes says whether a message is gone after an event. A comment goes with its post. */
+/** removes reports whether an event deletes a search result. Deleting a post also deletes its comments. */
 export function removes(event: SyncEvent, { conversation_id, seq = 0 }: FoundMessage): boolean {
   if (event.type === 'MessagesHidden')
     return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
@@ -15,11 +15,11 @@ export function removes(event: SyncEvent, { conversation_id, seq = 0 }: FoundMes
   return event.type === 'MessageRevoked' && event.body.seq === seq;
 }
 
-/** alters says whether only the server knows if a message is still found after an event. */
+/** alters reports whether an event may have changed a result, so that the search must be rerun. */
 export function alters(event: SyncEvent, { conversation_id, seq, thread_id }: FoundMessage): boolean {
   if (thread_id && event.type === 'PersonBlocked') return true;
   if (thread_id && event.conversation === thread_id)
-    return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // Only an open thread is heard.
+    return event.type === 'AccessChanged' || (event.type === 'Commented' && !event.body.busy); // These events arrive only while the thread is open.
   if (event.conversation !== conversation_id) return false;
   return (
     event.type === 'AccessChanged' ||
@@ -27,10 +27,10 @@ export function alters(event: SyncEvent, { conversation_id, seq, thread_id }: Fo
   );
 }
 
-/** So many characters stay before the first word that was found: a row has room for only two lines. */
+/** Characters of context before the first match. Kept short because a row shows only two lines. */
 const lead = 30;
 
-/** splitHighlights cuts an excerpt where the words that were found begin and end. Every second piece is such a word. */
+/** splitHighlights splits an excerpt at its match boundaries. The odd-indexed pieces are the matches. */
 export function splitHighlights({ excerpt = '', words = [] }: FoundMessage): string[] {
   const pieces: string[] = [];
   let done = 0;
@@ -42,7 +42,10 @@ export function splitHighlights({ excerpt = '', words = [] }: FoundMessage): str
   return [...pieces, excerpt.slice(done)];
 }
 
-/** ending is the end of a text, from the beginning of a word if there is one. A wide character counts twice. No line breaks after the dots. */
+/**
+ * ending returns the last `lead` characters of a text, starting at a word boundary if possible. CJK
+ * characters count double. U+2060 prevents a line break after the ellipsis.
+ */
 function ending(text: string): string {
   const all = [...text];
   let first = all.length;

@@ -1,16 +1,16 @@
-// When a message was written, as people remember it: lately, or in some year.
+// Date ranges for the search filter: the last week, the last month or a calendar year.
 
 import type { SearchFilter } from '../api/types.gen.ts';
 
 const day = 86_400_000;
 const lately: Record<string, number> = { week: 7 * day, month: 30 * day };
 
-/** So many years have a period of their own. */
+/** Number of years listed individually. */
 const years = 6;
 const yearOf = (now: number) => new Date(now).getFullYear();
 const newYear = (year: number) => new Date(year, 0).getTime();
 
-/** periods are the names of all that can be chosen. */
+/** periods returns the keys of the selectable date ranges. */
 export const periods = (now: number) => [
   ...Object.keys(lately),
   ...Array.from({ length: years }, (_, ago) => `${yearOf(now) - ago}`),

@@ -1,4 +1,4 @@
-// What the server has found, as further rows of the list of chats: names first, then messages.
+// Renders server search results in the chat list: people and chats first, then messages.
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
@@ -21,7 +21,7 @@ import { filters, searchText } from './state.ts';
 import { retrySearch, busy, isSearchable, loadMore, recheck, results } from './results.ts';
 import { strings } from './strings.ts';
 
-/** SearchResults follows the chats that this device has found by itself. */
+/** SearchResults lists the server's results, excluding the locally matched chats in `above`. */
 export function SearchResults({ above }: { above: readonly Dialog[] }) {
   const {
     hits = [],
@@ -92,7 +92,10 @@ const Note = ({ icon, says, retry }: { icon: IconName; says: string; retry?: () 
   </li>
 );
 
-/** LoadMore asks for the next page when it comes near. After a page without messages it is still there, and asks again. */
+/**
+ * LoadMore fetches the next page when it nears the viewport. It remounts for each cursor, so paging
+ * continues past empty pages.
+ */
 function LoadMore() {
   const end = useRef<HTMLLIElement>(null);
   useEffect(() => {
@@ -108,10 +111,10 @@ function LoadMore() {
   return <li ref={end} aria-hidden="true" />;
 }
 
-/** Results in sight are checked so often, in ms. */
+/** Interval in ms for revalidating displayed results. */
 const recheckInterval = 60_000;
 
-/** useRecheck also checks them when the person comes back to them. */
+/** useRecheck revalidates the results on mount, and periodically while the page is visible. */
 function useRecheck() {
   useEffect(() => {
     const look = () => {
@@ -123,13 +126,16 @@ function useRecheck() {
   }, []);
 }
 
-/** left is the address of the result by which the person has left the list. */
+/** URL fragment of the last opened result. */
 let left = '';
 const leave = (event: { currentTarget: HTMLAnchorElement }) => {
   left = event.currentTarget.hash;
 };
 
-/** usePlace begins each question at the top, and gives that result the focus when they come back. */
+/**
+ * usePlace scrolls to the top for each new query, and refocuses the last opened result when the user
+ * navigates back.
+ */
 function usePlace() {
   const back = route.value.at === 'chats';
   useLayoutEffect(() => document.querySelector('.dialogs')?.scrollTo(0, 0), [searchText.value, filters.value]);
@@ -207,7 +213,10 @@ function ConversationResult({
 
 const icons = { IMAGE: 'photo', VIDEO: 'play', VOICE: 'mic', FILE: 'file', LINK: 'globe', LOCATION: 'place' } as const;
 
-/** Hit is one message. Within one chat it begins with its author, elsewhere with the chat. */
+/**
+ * Hit renders a matching message. Its title is the author when searching one chat, and the chat's name
+ * otherwise.
+ */
 function Hit({ hit }: { hit: FoundMessage }) {
   const { conversation_id = 0, seq, at = 0, by = '' } = hit;
   const d = dialog(conversation_id);

@@ -1,4 +1,4 @@
-// Asks the server for what the person is looking for. Results are only in the memory of the page.
+// Runs server-side searches. Results are kept in memory and never persisted.
 
 import { computed, effect, signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
@@ -16,32 +16,38 @@ export interface Results extends Omit<SearchMessagesResponse, 'found'> {
   hits: readonly FoundMessage[];
   people: readonly string[];
   conversations: readonly FoundConversation[];
-  refused?: string; // The server's sentence.
+  refused?: string; // The error message, if the search failed.
 }
 
-/** results stay while the next ones are asked for, so that the list does not blink. */
+/** results keeps its previous value while a new search runs, to avoid flicker. */
 export const results = signal<Results | undefined>(undefined);
 export const busy = signal(false);
 
-/** Names are asked for until there are so many, in at most so many pages. Who wants others writes more letters. */
+/** Name search stops at this many results or pages. The user can refine the query to find more. */
 const enough = { names: 8, pages: 20 };
 
-/** Results that are checked again are cut to so many pages. The others come back as the person reads on. */
+/** Maximum number of pages to revalidate. Later pages are dropped and reload on scroll. */
 const rechecked = 10;
 
-/** No event says that a comment is gone, or a message of a large conversation, unless that is open. */
+/**
+ * unheard reports whether a result can be deleted without the client being notified. Threads and large
+ * conversations send events only while they are open.
+ */
 const unheard = (hit: FoundMessage) => Boolean(hit.thread_id || dialog(hit.conversation_id!)?.info?.large);
 
-/** took is the time of the last question, in ms. A slow one counts as many requests, so the next waits for a longer pause in the typing. */
+/**
+ * Duration of the last search in ms. Slow searches use more of the rate limit, so they lengthen the
+ * debounce delay.
+ */
 let took = 0;
 const debounceDelay = () => Math.min(Math.max(debounceMs, 6 * took), 1200);
 
-/** A Search is one question with all its pages. Only the current one changes the results. */
+/** Search is one query and its pagination state. Only the `current` instance may update the results. */
 class Search {
   private readonly filter: SearchFilter;
   private readonly within?: number;
   private pages = 1;
-  private meanwhile: SyncEvent[] = []; // The events since the last page was asked for. It may be older than they are.
+  private meanwhile: SyncEvent[] = []; // Events received during a fetch, replayed on its results.
 
   constructor(filter: SearchFilter, within?: number) {
     this.filter = filter;
@@ -73,7 +79,7 @@ class Search {
       };
     }, true);
 
-  /** recheck asks for the pages that are shown, without a sign on the screen. If it fails, they stay. */
+  /** recheck refetches the displayed pages in the background. On failure it keeps the existing results. */
   async recheck() {
     const there = results.peek();
     if (busy.peek() || !there?.hits.some(unheard)) return;
@@ -90,7 +96,7 @@ class Search {
       [this.pages, results.value] = [pages, { ...there, hits, cursor }];
       for (const event of events) this.hears(event);
     } catch {
-      /* The next time may succeed. */
+      /* Retried at the next interval. */
     } finally {
       stop();
     }
@@ -111,7 +117,7 @@ class Search {
       : call('Search.Messages', { filter, cursor });
   }
 
-  /** patiently waits while the person has made too many requests. */
+  /** patiently runs a search, and waits and retries after rate limit errors. */
   private async patiently(ask: () => Promise<Results>): Promise<Results> {
     const began = performance.now();
     took = Infinity;
@@ -154,7 +160,7 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
   ) {
     const page = await call('Search.Names', { words, cursor }).catch((no: ApiError) => {
       if (no.code !== 'exhausted') throw no;
-      return call('Search.Names', { words: `${words} ${words}`, cursor }); // Usernames are rationed. Two words are none, and find those whom the person knows.
+      return call('Search.Names', { words: `${words} ${words}`, cursor }); // A two-word query skips the rate-limited username lookup.
     });
     replacePeople(page.people);
     people.push(...(page.people ?? []).map((p) => p.user_id!));
@@ -168,14 +174,14 @@ async function namesFor(words = ''): Promise<Pick<Results, 'people' | 'conversat
 let current: Search | undefined;
 const round = signal(0);
 
-/** retrySearch asks the same question anew. */
+/** retrySearch reruns the current search. */
 export const retrySearch = () => {
   round.value++;
 };
 
 export const recheck = () => void current?.recheck();
 
-/** loadMore asks for the next page, unless one is on its way. */
+/** loadMore fetches the next page, unless a fetch is in flight. */
 export function loadMore() {
   const cursor = results.peek()?.cursor;
   if (cursor && !busy.peek()) void current?.next(cursor);
@@ -183,7 +189,10 @@ export function loadMore() {
 
 const words = computed(() => searchText.value.trim());
 
-/** isSearchable says that there is something to look for. A conversation and a time only narrow it. */
+/**
+ * isSearchable is true if there is text, a type filter or an author filter. A chat or date filter alone is
+ * not enough.
+ */
 export const isSearchable = computed(() => Boolean(words.value || filters.value.kind || filters.value.from));
 
 effect(() => {
@@ -194,7 +203,7 @@ effect(() => {
       ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within)
       : undefined);
   busy.value = Boolean(search);
-  if (!search) return void (results.value = undefined); // Without a connection nobody would say that a message was deleted.
+  if (!search) return void (results.value = undefined); // Also clear when offline, since deletions would go unnoticed.
   const timer = setTimeout(() => void search.first(!filtered.peek()), debounceDelay());
   return () => clearTimeout(timer);
 });

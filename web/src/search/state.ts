@@ -1,25 +1,29 @@
-// What the person is looking for. It outlasts the list of chats, so that Back returns to the results, and is never stored.
+// The current search query. It lives outside the chat list component, so that Back restores the results.
+// It is never persisted.
 
 import { batch, computed, signal } from '@preact/signals';
 import type { SearchFilterKind } from '../api/types.gen.ts';
 import { navigate } from '../route.ts';
 
-/** Filters say which messages are wanted, beside the words. */
+/** Filters narrows a message search. */
 export interface Filters {
   kind?: SearchFilterKind;
-  from?: string; // User id.
-  within?: number; // A conversation.
+  from?: string; // Author's user ID.
+  within?: number; // Conversation ID.
   when?: string; // See periods.ts.
 }
 
-/** searching lasts from when the field gets the focus until the person ends it. It does not end with the focus: the list would move under their finger. */
+/**
+ * searching is true from when the field is focused until the user closes search. Ending on blur would
+ * shift the list in the middle of a tap.
+ */
 export const searching = signal(false);
 export const searchText = signal('');
 export const filters = signal<Filters>({});
 
-/** filtered says that only messages are wanted, and no names. */
+/** filtered is true if any filter is set. Filtered searches return only messages. */
 export const filtered = computed(() => Object.values(filters.value).some(Boolean));
-/** showsResults says that results stand in place of the chats. */
+/** showsResults is true while search results replace the chat list. */
 export const showsResults = computed(() => Boolean(searchText.value.trim()) || filtered.value);
 
 export const endSearch = () =>
@@ -29,7 +33,7 @@ export const endSearch = () =>
     filters.value = {};
   });
 
-/** focusSearch leads to the field, and to the list first if that is not on the screen. */
+/** focusSearch focuses the search field, navigating to the chat list first if needed. */
 export function focusSearch() {
   const field = () => document.getElementById('search');
   searching.value = true;

@@ -1,4 +1,4 @@
-// The strings of search. They are loaded with its screens, in the language of the page.
+// Lazy-loaded strings for search, in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
 import './search.css';

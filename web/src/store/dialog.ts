@@ -1,19 +1,19 @@
-// What the list shows of a conversation, and how events change it until the server says
-// how it is. These functions change nothing; they return what it is then.
+// Pure functions for dialogs, the entries of the chat list. Events update a dialog locally until the next
+// sync replaces it.
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
 import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
 
-export type Dialog = DialogItem & { untold?: number }; // The person has read up to there, and the server does not know yet.
+export type Dialog = DialogItem & { untold?: number }; // `untold` is a read marker not yet sent to the server.
 
-/** rank orders roles: whoever may do something, those above may, too. */
+/** rank orders the built-in roles. A higher rank includes the permissions of the lower ones. */
 export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMIN: 2, OWNER: 3 };
 
-/** mentions says whether a message names a person. */
+/** mentions reports whether a message mentions a user. */
 export const mentions = (message: MessageSent, user: string) =>
   Boolean(message.content?.text?.entities?.some((e) => e.type === 'mention' && e.value === user));
 
-/** applyEvent is what a dialog is when an event of its log has happened. What it knew already changes nothing. */
+/** applyEvent returns the dialog after a log event. Events that were already applied are ignored. */
 export function applyEvent(dialog: Dialog, event: Event, me: string): Dialog {
   const state = dialog.state ?? {};
   if ((event.seq ?? 0) <= (state.head ?? 0)) return dialog;
@@ -24,7 +24,7 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
   const last = state.last as Message | undefined;
   switch (event.type) {
     case 'MessageSent':
-      if (event.by === me) return { ...state, last: event, read: event.seq, unread: 0, mentions: 0 }; // Who writes has read what was before.
+      if (event.by === me) return { ...state, last: event, read: event.seq, unread: 0, mentions: 0 }; // Sending a message marks the chat as read.
       return {
         ...state,
         last: event,
@@ -45,7 +45,10 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
   }
 }
 
-/** readTo is what a dialog is when the person has read a message. If the log does not go back to it, only the server can count the rest. */
+/**
+ * readTo returns the dialog with its read marker advanced to `seq`. If the cached log does not reach back
+ * to `seq`, the unread count is left for the server to update.
+ */
 export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialog {
   const state = dialog.state ?? {};
   if (seq <= (state.read ?? 0)) return dialog;
@@ -56,7 +59,10 @@ export function readTo(dialog: Dialog, seq: number, log: Log, me: string): Dialo
   return { ...dialog, untold: seq, state: { ...state, read: seq, unread, mentions: unread ? state.mentions : 0 } };
 }
 
-/** Places are the lists in which a dialog can be. A request stands apart until the person accepts it, and a hidden chat until they ask for it. */
+/**
+ * Folder is the list in which a dialog appears. Message requests and hidden chats are kept out of the main
+ * list.
+ */
 export type Folder = 'chats' | 'archive' | 'requests' | 'hidden' | 'tribes' | 'threads';
 export const folderOf = (d: Dialog): Folder =>
   d.info?.type === 'TRIBE' && !d.settings?.hidden
@@ -71,7 +77,7 @@ export const folderOf = (d: Dialog): Folder =>
             ? 'archive'
             : 'chats';
 
-/** dialogsIn are the dialogs of a place in the order of the list: the pinned ones, then by their last message. */
+/** dialogsIn returns a folder's dialogs, pinned first and then by latest message. */
 export function dialogsIn(dialogs: Iterable<Dialog>, where: Folder): Dialog[] {
   const place = (d: Dialog) => d.settings?.pinned || Infinity;
   const at = (d: Dialog) => d.state?.last?.at ?? d.joined_at ?? 0;
@@ -80,15 +86,15 @@ export function dialogsIn(dialogs: Iterable<Dialog>, where: Folder): Dialog[] {
     .sort((a, b) => (place(a) === place(b) ? at(b) - at(a) : place(a) - place(b)));
 }
 
-/** hasPosts says whether a few write and the others read, without seeing each other: in a channel, or on the page of a person. */
+/** hasPosts reports whether a dialog is a broadcast: a channel or a user's page. */
 export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' || dialog?.info?.type === 'PAGE';
 
-/** isAssistant says whether a model answers for a user id. No person can have such an id. */
+/** isAssistant reports whether a user ID belongs to an AI assistant. The prefix is reserved. */
 export const isAssistant = (id = '') => id.startsWith('assistant~');
 
 export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.muted_until ?? 0) > now;
 
-/** moderates says whether the person has one of the rights that admins have by their rank. */
+/** moderates reports whether the user has a moderation right, through admin rank or a custom role. */
 export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS') =>
   info?.custom_rights
     ? Boolean(info.custom_rights.rights?.includes(right))

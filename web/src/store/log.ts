@@ -1,20 +1,22 @@
-// A log is the part of a conversation that this device has: messages without gaps between
-// them. These functions change nothing; they return what it is then.
+// Pure functions for logs. A log is a contiguous range of a conversation's messages cached on this device.
 
 import type { Event, Events } from '../api/types.gen.ts';
 
 export type EventOf<T extends keyof Events> = Extract<Event, { type: T }>;
 export type Message = EventOf<'MessageSent'> & { seq: number };
-/** A Hole stands where the person may not see a part. It is not shown, but paging goes on from it. */
+/**
+ * Row is a message or a Hole, which stands for a range that the user cannot see. Holes are not rendered,
+ * but are needed for pagination.
+ */
 export type Row = Message | (EventOf<'Hole'> & { seq: number });
 
 export interface Log {
   rows: readonly Row[];
-  before: boolean; // There is more before the first row,
-  after: boolean; // and after the last: new messages do not belong here yet.
+  before: boolean; // Older messages exist.
+  after: boolean; // Newer messages exist, so live messages must not be appended.
 }
 
-/** A Page is how the server answers. */
+/** Page is a Messages.History response. */
 export interface Page {
   events?: Event[];
   more_before?: boolean;
@@ -27,7 +29,7 @@ const isRow = (e: Event): e is Row => e.type === 'MessageSent' || e.type === 'Ho
 export const isMessage = (row: Row): row is Message => row.type === 'MessageSent';
 export const messagesOf = (log: Log) => log.rows.filter(isMessage);
 
-/** firstSeq is where older messages end, lastSeq where newer ones begin. */
+/** firstSeq returns the cursor for fetching older messages, or undefined if the log is empty. */
 export const firstSeq = (log: Log) => {
   const row = log.rows[0];
   return row && (isMessage(row) ? row.seq : (row.body.from ?? row.seq));
@@ -42,41 +44,47 @@ export function fromPage(page: Page): Log {
   };
 }
 
-/** prependPage puts the page that ends where the log begins in front of it. */
+/** prependPage adds the adjacent older page to a log. */
 export function prependPage(log: Log, page: Page): Log {
   const { rows, before } = fromPage(page);
   return { rows: [...rows, ...log.rows], before, after: log.after };
 }
 
-/** appendPage appends the page that begins where the log ends. */
+/** appendPage adds the adjacent newer page to a log. */
 export function appendPage(log: Log, page: Page): Log {
   const { rows, after } = fromPage(page);
   return { rows: [...log.rows, ...rows], before: log.before, after };
 }
 
-/** mergeLatest brings a log up to the newest page. If the two do not touch, only the page is left. */
+/**
+ * mergeLatest merges the latest page into a log. If they do not overlap, the older rows are dropped to
+ * avoid a gap.
+ */
 export function mergeLatest(log: Log, page: Page): Log {
   const next = fromPage(page);
   const from = firstSeq(next) ?? 0;
   const to = lastSeq(next) ?? 0;
   const live = log.after ? [] : log.rows;
   const kept = next.before && (live.at(-1)?.seq ?? 0) >= from ? live.filter((r) => r.seq < from) : [];
-  const since = live.filter((r) => r.seq > to); // They came while the page was on its way.
+  const since = live.filter((r) => r.seq > to); // Messages that arrived during the fetch.
   return { rows: [...kept, ...next.rows, ...since], before: kept.length ? log.before : next.before, after: false };
 }
 
-/** keepNewest leaves at most so many of the newest rows. */
+/** keepNewest trims a log to its latest `most` rows. */
 export const keepNewest = (log: Log, most: number): Log =>
   log.rows.length > most ? { ...log, rows: log.rows.slice(-most), before: true } : log;
 
-/** beginsAfter says whether there may be a gap between a seq and the part that is here. */
+/** beginsAfter reports whether `seq` is older than the cached range. */
 export const beginsAfter = (log: Log, seq: number) => log.before && seq < (firstSeq(log) ?? Infinity);
 
-/** lacks says whether a message is missing in the part that is here. One before that part would make paging skip all in between. */
+/**
+ * lacks reports whether a message belongs in the cached range but is missing. It is false for older
+ * messages, because inserting one would leave a gap that pagination skips.
+ */
 export const lacks = (log: Log, seq: number) =>
   !log.after && !(log.before && seq < (firstSeq(log) ?? 0)) && !log.rows.some((r) => r.seq === seq);
 
-/** put inserts a row at its place, or replaces the one that is there. */
+/** put inserts a row in seq order, replacing any row with the same seq. */
 export function put(log: Log, row: Row): Log {
   const rows = [...log.rows];
   let i = rows.length;
@@ -86,20 +94,23 @@ export function put(log: Log, row: Row): Log {
   return { ...log, rows };
 }
 
-/** find returns the message with a seq, if it is here. */
+/** find returns the cached message with the given seq, if any. */
 export function find(log: Log | undefined, seq: number): Message | undefined {
   const row = log?.rows.find((r) => r.seq === seq);
   return row && isMessage(row) ? row : undefined;
 }
 
-/** without drops messages that were deleted for this person. */
+/** without returns the log with the given messages and their quotes removed. */
 export const without = (log: Log, seqs: readonly number[]): Log => dropping(log, (seq) => seqs.includes(seq));
 
-/** overdue says whether the time of a message that deletes itself is over. */
+/** overdue reports whether a disappearing message has expired. */
 export const overdue = (row: Row, now: number) =>
   isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
 
-/** expired are the seqs of the overdue rows, and of overdue messages that are only quoted. A quote has no time, but is older than its answer. */
+/**
+ * expired returns the seqs of expired messages, including quoted ones. Quotes have no timestamp, so the
+ * reply's time is used as an upper bound.
+ */
 export const expired = (rows: readonly Row[], now: number): number[] =>
   rows.flatMap((row) => {
     const quoted =
@@ -107,7 +118,7 @@ export const expired = (rows: readonly Row[], now: number): number[] =>
     return [row, ...quoted].filter((one) => overdue(one, now)).map((one) => one.seq);
   });
 
-/** applyEvent is what a log is when an event has happened. */
+/** applyEvent returns the log after a message is sent, edited, deleted or expired. */
 export function applyEvent(log: Log, event: Event): Log {
   switch (event.type) {
     case 'MessageSent':
@@ -127,7 +138,7 @@ export function applyEvent(log: Log, event: Event): Log {
   }
 }
 
-/** dropping removes messages: where they stand, and where others quote them. */
+/** dropping removes the matching messages and clears their quotes in replies. */
 function dropping(log: Log, gone: (seq: number) => boolean): Log {
   const unquoted = (r: Row) =>
     isMessage(r) && r.body.reply_to && gone(r.body.reply_to)
@@ -136,7 +147,7 @@ function dropping(log: Log, gone: (seq: number) => boolean): Log {
   return { ...log, rows: log.rows.filter((r) => !gone(r.seq)).map(unquoted) };
 }
 
-/** says changes what a message says: where it stands, and where others quote it. */
+/** says replaces a message's body and updates its quotes in replies. */
 function says(log: Log, seq: number, body: Message['body']): Log {
   if (!log.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq))) return log;
   return {

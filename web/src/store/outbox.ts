@@ -1,6 +1,5 @@
-// What the person has done and the server has not yet acknowledged. Everything in it is
-// sent until there is an answer, always with the same request id, so that it happens once:
-// after a lost connection, after a closed page, from two tabs.
+// The outbox is a persistent queue of commands that the server has not acknowledged. Each command is
+// retried with the same request ID, so it takes effect once despite reconnects, reloads and multiple tabs.
 
 import { batch, signal } from '@preact/signals';
 import { call, connected, ApiError, type Method, type Reply, type Request } from '../api/socket.ts';
@@ -11,51 +10,63 @@ import { load, save } from './persist.ts';
 import { serverNow } from './time.ts';
 
 export interface OutboxItem<M extends Method = Method> {
-  id: string; // The request id.
+  id: string; // The request ID.
   method: M;
   request: Request<M> & { conversation_id?: number; to_conversation_id?: number };
-  at: number; // Unix milliseconds, by this device.
-  since?: number; // The last message that was there before, if it is one itself.
-  held?: boolean; // It was done without a connection and has never left, so it can still be taken back.
+  at: number; // When it was queued, in Unix ms by the device's clock.
+  since?: number; // For messages, the log's last seq when the message was queued.
+  held?: boolean; // Queued offline and never sent, so it can still be canceled.
   left?: number; // When it was first sent, by the server's clock.
-  refused?: string; // The server's sentence. It waits for the person to decide.
-  doubtful?: boolean; // The server has not refused it: it may have arrived.
-  parts?: PendingFile[]; // The files that it needs. Until they are uploaded, what is done later goes first.
-  batch?: string; // What has the same one is uploaded in its order.
+  refused?: string; // The error message. A failed item stays until the user retries or discards it.
+  doubtful?: boolean; // Expired without a response, so it may have taken effect.
+  parts?: PendingFile[]; // Files to upload first. Later items do not wait for the uploads.
+  batch?: string; // Items in the same batch upload in order.
 }
 
-/** PendingFile is a file on its way. Its bytes are kept beside the outbox, so that they are written only once. */
+/**
+ * PendingFile is the upload state of one file. The bytes are stored separately, so that state updates do
+ * not rewrite them.
+ */
 export interface PendingFile {
-  as: string; // What the request calls it: at first a name that is made up, at last its ref.
+  as: string; // The ref used in the request. It is a placeholder until the upload completes.
   name: string;
   mime: string;
   bytes: number;
-  /** An image may be converted for the server. Only an original keeps its metadata. */
+  /**
+   * Mode `image` allows conversion to a format that the server accepts. Only `original` preserves
+   * metadata.
+   */
   mode?: 'image' | 'document' | 'original';
-  conversions?: number; // How often the image has been converted.
-  ref?: string; // Its upload has begun,
-  done?: boolean; // and has ended.
-  round?: number; // How often it had to begin anew.
+  conversions?: number; // Number of conversions so far.
+  ref?: string; // Set once the upload has been created.
+  done?: boolean; // Set once the upload has completed.
+  round?: number; // Number of times that the upload was restarted.
 }
 
 export const uploading = (s: OutboxItem) => Boolean(s.parts?.some((p) => !p.done));
 
-/** outbox is in the order in which things were done. */
+/** outbox holds the pending items, oldest first. */
 export const outbox = signal<readonly OutboxItem[]>([]);
 
-/** pending returns what of one kind is on its way in a conversation. */
+/** pending returns a conversation's outbox items for one method. */
 export const pending = <M extends Method>(method: M, conversation: number) =>
   outbox.value.filter((s): s is OutboxItem<M> => s.method === method && s.request.conversation_id === conversation);
 
-/** autoDelete has the seconds after which the new messages of a conversation delete themselves, as the person is shown them. */
+/** autoDelete holds the disappearing messages timer shown to the user, in seconds. */
 export const autoDelete = perConversation<number | undefined>(undefined);
 
-/** shortestAutoDelete is the least of those that they may still rely on, because somebody else has changed it since. */
+/**
+ * shortestAutoDelete holds the shortest timer that the user has been shown. They may still expect it after
+ * another member extends or disables the timer.
+ */
 export const shortestAutoDelete = perConversation<number | undefined>(undefined);
 
 export const makesMessage = (s: OutboxItem) => ['Messages.Send', 'Messages.Forward', 'Polls.Create'].includes(s.method);
 
-/** timed adds them to a message, so that the server refuses it if it would stay longer. */
+/**
+ * timed attaches the expected timer to a message, so that the server rejects the message rather than keep
+ * it longer.
+ */
 function timed(s: OutboxItem): OutboxItem {
   if (!makesMessage(s)) return s;
   return {
@@ -70,7 +81,10 @@ function timed(s: OutboxItem): OutboxItem {
 const answered = new Map<string, (reply: unknown, refused?: ApiError) => void>();
 let settled: (sent: OutboxItem, reply: unknown) => void = () => {};
 
-/** restore continues with what was left on this device, also by other tabs. settle hears of every answer, first of all. */
+/**
+ * restore loads and sends persisted items, including those queued by other tabs. `settle` is called with
+ * each successful reply before its item leaves the outbox.
+ */
 export async function restore(settle: typeof settled) {
   settled = settle;
   const left = [...(await load<OutboxItem>('outbox:')).values()].filter(
@@ -80,13 +94,13 @@ export async function restore(settle: typeof settled) {
   flush();
 }
 
-/** enqueue does something as soon as possible, and is done when the server has acknowledged it. */
+/** enqueue queues a command. The promise resolves with the reply, or rejects on a permanent error. */
 export function enqueue<M extends Method>(
   method: M,
   request: Omit<Request<M>, 'request_id'>,
   more?: Partial<Pick<OutboxItem, 'id' | 'since' | 'parts' | 'batch'>>,
 ): Promise<Reply<M>> {
-  const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // The next visit has only this to know the order.
+  const at = Math.max(Date.now(), (outbox.value.at(-1)?.at ?? 0) + 1); // Strictly increasing, because restore sorts by it.
   const sending = timed({
     id: randomId(),
     method,
@@ -97,18 +111,21 @@ export function enqueue<M extends Method>(
   } as unknown as OutboxItem);
   outbox.value = [...outbox.value, sending];
   flush();
-  if (outbox.value.includes(sending)) void save(`outbox:${sending.id}`, sending); // What has left was saved with the time of that.
+  if (outbox.value.includes(sending)) void save(`outbox:${sending.id}`, sending); // If flush sent the item, it has already saved a newer copy.
   const answer = new Promise<Reply<M>>((resolve, reject) => {
     answered.set(sending.id, (reply, refused) => (refused ? reject(refused) : resolve(reply as Reply<M>)));
   });
-  answer.catch(() => {}); // Who does not wait for it reads the refusal on the screen.
+  answer.catch(() => {}); // Callers may ignore the promise; the UI shows failures anyway.
   return answer;
 }
 
-/** lastError is the server's sentence about what it has refused last. */
+/** lastError is the message shown in the error toast. */
 export const lastError = signal('');
 
-/** droppedCount counts the changes that were given up. They are kept until the person has closed outbox-warning.tsx, also over visits. */
+/**
+ * droppedCount is the number of changes that expired without a response. They are persisted until the user
+ * dismisses OutboxWarning.
+ */
 export const droppedCount = signal(0);
 
 function warn(sent: OutboxItem) {
@@ -116,7 +133,7 @@ function warn(sent: OutboxItem) {
   void save('warned', (droppedCount.value = droppedCount.value + 1));
 }
 
-/** resend sends what was refused once more. Its files may have expired since, so they are looked at again. */
+/** resend retries a failed item. Its uploads are rechecked, because they may have expired. */
 export function resend(id: string) {
   for (const s of outbox.value)
     if (s.id === id)
@@ -130,7 +147,10 @@ export function resend(id: string) {
   flush();
 }
 
-/** discard ends something in all tabs. If it is `done`, a tab in which somebody waits for the reply still fetches that. */
+/**
+ * discard removes an item in all tabs. If `done` is set, a tab that is awaiting the reply keeps the item,
+ * so that it can get the reply by resending.
+ */
 export function discard(id: string, done = false) {
   drop(id);
   discarded.postMessage([id, done]);
@@ -147,15 +167,21 @@ function drop(id: string) {
   void save(`outbox:${id}`, undefined);
 }
 
-/** Each conversation has a lane of its own: what is done there happens in its order. */
+/** The lanes currently sending. Each conversation has one lane, which sends its items in order. */
 const lanes = new Set<unknown>();
 export const laneOf = ({ request }: OutboxItem) => request.to_conversation_id ?? request.conversation_id;
 
-/** isProtective says whether something may keep a person from what is done next, in any lane. */
+/**
+ * isProtective reports whether an item may restrict access, as a block or a privacy change does. Later
+ * items in all lanes wait for it.
+ */
 export const isProtective = (s: OutboxItem) =>
   /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
 
-/** nextIn returns what may leave now. A forward also keeps its place among what is done where it comes from. */
+/**
+ * nextIn returns a lane's next sendable item. A forward also waits for earlier items in its source
+ * conversation.
+ */
 function nextIn(lane: unknown): OutboxItem | undefined {
   const ready = outbox.value.filter((s) => !s.refused && !uploading(s));
   const next = ready.find((s) => laneOf(s) === lane);
@@ -165,9 +191,9 @@ function nextIn(lane: unknown): OutboxItem | undefined {
     : undefined;
 }
 
-/** flush sends everything that waits, as long as the connection stands. */
+/** flush starts pending uploads and sends queued items while connected. */
 export function flush() {
-  // Without a connection this may fail to load. The next connection flushes again.
+  // This import can fail offline. Reconnecting calls flush again.
   if (outbox.value.some(uploading))
     import('../files/upload.ts').then(
       (m) => m.uploadAll(),
@@ -180,10 +206,13 @@ function driveAll() {
   for (const lane of new Set(outbox.value.map(laneOf))) void drive(lane);
 }
 
-/** remembered is how long every server knows a request id, with an hour to spare. What is sent again later could happen twice. */
+/** How long a retry is safe, in ms: the server's 24-hour deduplication window, minus a 1-hour margin. */
 const remembered = 23 * 3_600_000;
 
-/** harmless says whether something protects a person and deletes no newer messages, so that it had better happen twice than never. */
+/**
+ * harmless reports whether an item should be retried even after the deduplication window. This applies to
+ * privacy and safety commands, unless repeating them could delete newer messages.
+ */
 function harmless({ method, request }: OutboxItem) {
   const { audience, delete_messages, on, paused } = request as {
     audience?: string;
@@ -201,10 +230,16 @@ function harmless({ method, request }: OutboxItem) {
   );
 }
 
-/** awake is how long something may wait before another tab may have sent it unnoticed, in ms. It is less than the hour to spare. */
+/**
+ * Items older than this, in ms, may have been sent by another tab. It must stay below the 1-hour margin in
+ * `remembered`.
+ */
 const awake = 60_000;
 
-/** leftElsewhere is when another tab has sent it, or now if none has. If that tab has had the answer, too, it is the earliest that it can be. */
+/**
+ * leftElsewhere returns when another tab first sent an item, or now if no tab has. If the item is gone
+ * from storage, it returns the enqueue time as a lower bound.
+ */
 async function leftElsewhere({ id, at }: OutboxItem) {
   const [kept] = (await load<OutboxItem>(`outbox:${id}`)).values();
   return kept ? (kept.left ?? serverNow()) : serverNow(at);
@@ -225,9 +260,9 @@ async function drive(lane: unknown) {
             left: Date.now() - next.at < awake ? serverNow() : await leftElsewhere(next),
           }),
         );
-      if (!outbox.value.includes(next)) continue; // It was discarded meanwhile.
+      if (!outbox.value.includes(next)) continue; // Discarded during the await.
       const forgotten = serverNow() - next.left! > remembered;
-      if (forgotten && next.method === 'Consents.Withdraw') warn(next); // It also ends a newer consent.
+      if (forgotten && next.method === 'Consents.Withdraw') warn(next); // A repeat could withdraw a newer consent.
       if (forgotten && !harmless(next)) {
         next = { ...next, doubtful: true };
         throw new ApiError('expired', t.mayBeSent);
@@ -240,41 +275,44 @@ async function drive(lane: unknown) {
       if (!refused.passing) markFailed(next, refused);
       else await new Promise((resolve) => setTimeout(resolve, (wait = Math.min(wait * 2, 30_000))));
     }
-    driveAll(); // Others may have waited for it.
+    driveAll(); // Other lanes may have been blocked on this item.
   }
   lanes.delete(lane);
 }
 
 function finish(sent: OutboxItem, reply: unknown) {
-  answered.get(sent.id)?.(reply); // First, so that whoever waits for it goes on before the page is drawn.
+  answered.get(sent.id)?.(reply); // Resolve first, so that the caller resumes before the next render.
   answered.delete(sent.id);
   batch(() => {
     settled(sent, reply);
-    discard(sent.id, !sent.parts); // Other tabs may be waiting for their turn to upload it.
+    discard(sent.id, !sent.parts); // Also stop tabs that are waiting for the upload lock.
   });
 }
 
-/** markFailed keeps a message or a poll, so that no text is lost, and drops everything else. A reply to what is gone is sent without the quote. */
+/**
+ * markFailed handles a permanent error. Messages and polls stay in the outbox so that their text is not
+ * lost; other items are dropped. A reply to a deleted message is resent without the quote.
+ */
 export function markFailed(sent: OutboxItem, refused: ApiError) {
-  if (makesMessage(sent) && refused.code === 'conflict') shortestAutoDelete(laneOf(sent)!).value = undefined; // Now they know.
+  if (makesMessage(sent) && refused.code === 'conflict') shortestAutoDelete(laneOf(sent)!).value = undefined; // The error tells the user that the timer changed.
   if (sent.method === 'Messages.Send' || sent.method === 'Polls.Create') {
     const { reply, ...request } = (sent as OutboxItem<'Messages.Send'>).request;
     if (reply && refused.code === 'not_found' && !uploading(sent)) return replace({ ...sent, request });
     replace({ ...sent, refused: refused.message });
   } else if (sent.method === 'Timers.Schedule' && !answered.has(sent.id)) {
-    // No field is there to take the text back.
+    // No composer is waiting to restore the text, so keep it as a failed message.
     const { at: _, ...request } = (sent as OutboxItem<'Timers.Schedule'>).request;
     replace({ ...sent, method: 'Messages.Send', request, refused: refused.message });
   } else {
     drop(sent.id);
     if (sent.doubtful) warn(sent);
-    else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') lastError.value = refused.message; // What is gone already is no news.
+    else if (sent.method !== 'Files.Delete' || refused.code !== 'not_found') lastError.value = refused.message; // Deleting a missing file is not an error.
   }
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
 }
 
-/** replace notes how far something has come, unless it was given up meanwhile. */
+/** replace updates and persists an item, unless it has been discarded. */
 export function replace(next: OutboxItem) {
   if (!outbox.value.some((s) => s.id === next.id)) return;
   outbox.value = outbox.value.map((s) => (s.id === next.id ? next : s));

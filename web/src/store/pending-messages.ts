@@ -1,4 +1,4 @@
-// What the person says, while it is on its way: messages, and polls, which are messages, too.
+// Presents the messages and polls in the outbox as pending messages.
 
 import type { Content } from '../api/types.gen.ts';
 import { outbox, type OutboxItem } from './outbox.ts';
@@ -6,16 +6,16 @@ import { outbox, type OutboxItem } from './outbox.ts';
 const is = <M extends OutboxItem['method']>(sending: OutboxItem, method: M): sending is OutboxItem<M> =>
   sending.method === method;
 
-/** contentOf is what others will read; undefined: nothing is said. */
+/** contentOf returns an outbox item's content, or undefined if it is not a message or poll. */
 export function contentOf(sending: OutboxItem): Content | undefined {
   if (is(sending, 'Messages.Send')) return sending.request.content;
   if (!is(sending, 'Polls.Create')) return undefined;
   const { question = '', options = [] } = sending.request;
-  const text = [question, ...options.map((option, i) => `${i + 1}. ${option}`)].join('\n'); // As the server writes it.
+  const text = [question, ...options.map((option, i) => `${i + 1}. ${option}`)].join('\n'); // Matches the server's fallback text.
   return { text: { text, entities: [{ type: 'poll', length: question.length }] } };
 }
 
-/** pendingMessages is everything that is on its way in a conversation, as messages. */
+/** pendingMessages returns a conversation's unsent messages and polls as Messages.Send items. */
 export const pendingMessages = (conversation: number): OutboxItem<'Messages.Send'>[] =>
   outbox.value.flatMap((sending) => {
     const content = sending.request.conversation_id === conversation ? contentOf(sending) : undefined;

@@ -1,6 +1,9 @@
 import { signal, type Signal } from '@preact/signals';
 
-/** perConversation returns a function with a signal for every conversation: made when it is first asked for. */
+/**
+ * perConversation returns an accessor for per-conversation signals. Each signal is created on first access
+ * with the value `first`.
+ */
 export function perConversation<T>(
   first: T,
 ): ((conversation: number) => Signal<T>) & { all(): Iterable<[number, Signal<T>]> } {

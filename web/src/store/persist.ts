@@ -1,5 +1,5 @@
-// What a device remembers between two visits, in IndexedDB: everything that was read stays
-// readable without a network. A browser without storage forgets it with the page.
+// Persists client state in IndexedDB for offline use. If storage is unavailable, state lasts only until
+// the page closes.
 
 import { effect } from '@preact/signals';
 
@@ -7,14 +7,14 @@ type Database = IDBDatabase | undefined;
 let begun: (opened: Promise<Database>) => void;
 let db = new Promise<Database>((resolve) => {
   begun = resolve;
-}); // Until somebody is signed in, whoever asks waits.
+}); // Reads and writes wait until a user signs in.
 let name = '';
-const memory = new Map<string, unknown>(); // What could not be stored.
+const memory = new Map<string, unknown>(); // Fallback for rows that could not be persisted.
 
-/** storageKey names what this person has on the device. */
+/** storageKey returns the name of the current user's database. */
 export const storageKey = () => name;
 
-/** openDatabase opens what one person has on this device. */
+/** openDatabase opens or creates a user's local database. */
 export function openDatabase(tenant: string, user: string) {
   name = `kith/${tenant}/${user}`;
   memory.clear();
@@ -25,7 +25,7 @@ export function openDatabase(tenant: string, user: string) {
       request.onsuccess = () => {
         request.result.onversionchange = () => {
           request.result.close();
-        }; // Another tab erases it.
+        }; // Close, so that another tab can delete the database.
         resolve(request.result);
       };
       request.onerror = () => resolve(undefined);
@@ -39,7 +39,7 @@ export function openDatabase(tenant: string, user: string) {
 
 const from = (beginning: string) => IDBKeyRange.bound(beginning, `${beginning}\uffff`);
 
-/** load returns all rows whose key begins so, by key. */
+/** load returns all rows whose keys have the given prefix. */
 export async function load<T>(beginning: string): Promise<Map<string, T>> {
   const rows = await run('readonly', (store) => {
     const range = from(beginning);
@@ -50,7 +50,7 @@ export async function load<T>(beginning: string): Promise<Map<string, T>> {
   return new Map(keys.map((key, i) => [String(key), values[i] as T]));
 }
 
-/** save writes a row; undefined deletes it. */
+/** save writes a row, or deletes it if `value` is undefined. */
 export async function save(key: string, value: unknown): Promise<void> {
   const there = await run('readwrite', async (store) => {
     await (value === undefined ? done(store.delete(key)) : done(store.put(value, key)));
@@ -60,7 +60,10 @@ export async function save(key: string, value: unknown): Promise<void> {
   else memory.delete(key);
 }
 
-/** savedPlaces are where the person has stayed (nearby/locate.ts). They are in local storage, which all tabs read without waiting. */
+/**
+ * savedPlaces stores the user's places for nearby/locate.ts. It uses localStorage, so that every tab can
+ * read it synchronously.
+ */
 export const savedPlaces = {
   unstored: undefined as string | undefined,
   get(): string | undefined {
@@ -81,13 +84,13 @@ export const savedPlaces = {
   },
 };
 
-/** erase forgets everything of this person. */
+/** erase deletes the current user's database and saved places. */
 export function erase() {
   savedPlaces.put(undefined);
   return eraseCache();
 }
 
-/** eraseCache leaves their places, which no server could give back. */
+/** eraseCache deletes the database but keeps the saved places, which cannot be restored from the server. */
 export async function eraseCache(): Promise<void> {
   memory.clear();
   (await db)?.close();
@@ -95,7 +98,7 @@ export async function eraseCache(): Promise<void> {
   try {
     await done(indexedDB.deleteDatabase(name));
   } catch {
-    /* There was no storage. */
+    /* Storage is blocked, so there is nothing to delete. */
   }
 }
 
@@ -103,7 +106,7 @@ const followed = new Map<string, () => unknown>();
 const changed = new Set<string>();
 let timer = 0;
 
-/** autosave saves what read returns whenever it changes. What changes together is saved together. */
+/** autosave persists the result of `read` whenever its signals change. Writes are batched once per second. */
 export function autosave(key: string, read: () => unknown) {
   followed.set(key, read);
   let first = true;
@@ -119,7 +122,10 @@ function note(key: string) {
   timer ||= self.setTimeout(write, 1000);
 }
 
-/** write saves everything that has changed in one transaction: a token never says more than the logs beside it. */
+/**
+ * write saves all changes in one transaction, so that the stored sync token is never ahead of the stored
+ * logs.
+ */
 function write() {
   clearTimeout(timer);
   timer = 0;
@@ -129,10 +135,10 @@ function write() {
   void run('readwrite', (store) => Promise.all(rows.map(([key, value]) => done(store.put(value, key)))));
 }
 
-/** writer says whether this tab writes what all tabs of a person see alike. */
+/** True if this tab is the elected writer of autosaved state. */
 let writer = false;
 
-/** electWriter makes one tab the writer: the first, then the next when that one is closed. */
+/** electWriter uses a Web Lock to make one tab the writer. Another tab takes over when the writer closes. */
 export function electWriter() {
   addEventListener('pagehide', write);
   const serve = async () => {
@@ -144,10 +150,13 @@ export function electWriter() {
       Promise.all([...followed.keys(), from('log:'), from('mine:')].map((key) => done(store.delete(key)))),
     );
   };
-  void (navigator.locks?.request(name, serve) ?? serve()); // Browsers have locks only on pages with TLS and on loopback.
+  void (navigator.locks?.request(name, serve) ?? serve()); // Web Locks require HTTPS or localhost.
 }
 
-/** retireWriter makes this tab delete, instead of write, what came from the server. The next writer brings all that it has. */
+/**
+ * retireWriter makes this tab stop persisting and delete the cached server data. If another tab takes
+ * over, it rewrites the cache from its own state.
+ */
 export let retireWriter: () => void;
 const retired = new Promise<void>((resolve) => {
   retireWriter = resolve;
@@ -165,9 +174,9 @@ async function run<T>(mode: IDBTransactionMode, work: (rows: IDBObjectStore) => 
   try {
     const transaction = open.transaction('rows', mode);
     const result = work(transaction.objectStore('rows'));
-    transaction.commit(); // Without this a page that is being closed would lose it.
+    transaction.commit(); // Commit explicitly, or a closing page could lose the write.
     return await result;
   } catch {
-    return undefined; // The disk is full, or the browser has taken it away: memory is left.
+    return undefined; // Storage is full or was evicted; callers fall back to memory.
   }
 }

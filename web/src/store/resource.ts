@@ -1,5 +1,5 @@
-// What belongs to the person alone and is in no chat: their rules, whom they have blocked. It is
-// kept on the device, and shows at once what is still on its way to the server.
+// Per-user server state, such as privacy rules and the block list. Resources are cached on the device and
+// reflect pending outbox items optimistically.
 
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import type { Events } from '../api/types.gen.ts';
@@ -9,28 +9,31 @@ import { autosave, load } from './persist.ts';
 import { outbox, enqueue, type OutboxItem } from './outbox.ts';
 import { onEvent } from './sync.ts';
 
-/** Action is what somebody does, without when. */
+/** Action is the method and request of an outbox item. */
 export type Action = { [M in Method]: Pick<OutboxItem<M>, 'method' | 'request'> }[Method];
 
 interface ResourceOptions<T> {
-  key: string; // Under which the device keeps it.
+  key: string; // Key in the local database.
   first: T;
   ask: (from: typeof call) => Promise<T>;
   after: (there: T, action: Action) => T;
-  events: readonly (keyof Events)[]; // After these it is asked for again.
+  events: readonly (keyof Events)[]; // Event types that trigger a refetch.
 }
 
 export interface UserResource<T> extends ReadonlySignal<T> {
-  /** does something that changes it. */
+  /** Queues a command that changes the resource. */
   does<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>): Promise<Reply<M>>;
   refresh(): void;
 }
 
-/** userResource returns it as it is now, and keeps it up to date. */
+/**
+ * userResource returns a signal that tracks a server resource. `first` is its initial value, `ask` fetches
+ * it, and `after` applies a command to it optimistically.
+ */
 export function userResource<T>({ key: name, first, ask, after, events }: ResourceOptions<T>): UserResource<T> {
   const key = `mine:${name}`;
   const known = signal(first);
-  let [asked, answered] = [0, 0]; // An answer that needs many calls can be overtaken by a later one.
+  let [asked, answered] = [0, 0]; // Counters for ignoring out-of-order replies.
   const refresh = () => {
     const turn = ++asked;
     if (connected.value)
@@ -39,7 +42,7 @@ export function userResource<T>({ key: name, first, ask, after, events }: Resour
           if (turn > answered) [answered, known.value] = [turn, now];
         },
         () => {},
-      ); // Offline: what is kept is shown.
+      ); // Offline: keep the cached value.
   };
   void load<T>(key).then((kept) => {
     if (!answered && kept.has(key)) known.value = kept.get(key)!;
@@ -54,13 +57,13 @@ export function userResource<T>({ key: name, first, ask, after, events }: Resour
     refresh,
     async does<M extends Method>(method: M, request: Omit<Request<M>, 'request_id'>) {
       const reply = await enqueue(method, request);
-      known.value = after(known.value, { method, request } as Action); // It is no longer on its way.
+      known.value = after(known.value, { method, request } as Action); // Keep the change now that it has left the outbox.
       return reply;
     },
   });
 }
 
-/** fetchAllPages asks for a whole list. The server bounds how long it can be. */
+/** fetchAllPages fetches every page of a list. Use it only for lists whose size the server limits. */
 export async function fetchAllPages<T>(
   ask: (cursor: string) => Promise<{ items: readonly T[]; cursor?: string }>,
 ): Promise<readonly T[]> {

@@ -1,5 +1,5 @@
-// What is on the screen, in signals: views read them and are drawn again when they change.
-// Only store/sync.ts and the functions here write them.
+// Global client state, held in Preact signals. Only store/sync.ts and the functions in this file write to
+// it.
 
 import { computed, signal, type Signal } from '@preact/signals';
 import type { PersonItem, ContactName } from '../api/types.gen.ts';
@@ -8,21 +8,21 @@ import { autosave } from './persist.ts';
 import { t } from '../i18n/index.ts';
 import { keepNewest, empty, type Log } from './log.ts';
 
-/** me is the user id of the person on this page. */
+/** me is the signed-in user's ID. */
 export const me = signal('');
 
-/** dialogs are the conversations that they are in, by number. */
+/** dialogs holds the user's dialogs by conversation ID. */
 export const dialogs = signal<ReadonlyMap<number, Dialog>>(new Map());
-/** The person's own page is among them from when they have written something there. */
+/** chats is the main chat list. It includes the user's own page only after they have posted to it. */
 export const chats = computed(() =>
   dialogsIn(dialogs.value.values(), 'chats').filter((d) => d.info?.page_of !== me.value || d.state?.last),
 );
 export const archived = computed(() => dialogsIn(dialogs.value.values(), 'archive'));
 export const tribes = computed(() => dialogsIn(dialogs.value.values(), 'tribes'));
-/** requests are those of strangers who have written, not of those who have only opened a chat. */
+/** requests lists message requests from strangers, excluding chats with no messages. */
 export const requests = computed(() => dialogsIn(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 
-/** unread counts the chats with something new; muted ones do not count. */
+/** unread is the number of unread chats that are not muted. */
 export const unread = computed(
   () => chats.value.filter((d) => (d.state?.unread || d.settings?.unread_mark) && !isMuted(d)).length,
 );
@@ -36,13 +36,13 @@ export function updateDialog(conversation: number, how: (dialog: Dialog) => Dial
   if (next !== old) dialogs.value = new Map(dialogs.value).set(conversation, next);
 }
 
-/** keptMessages of each conversation stay on the device. */
+/** Number of messages persisted per conversation. */
 const keptMessages = 50;
 
 const logs = new Map<number, Signal<Log>>();
 export const allLogs = () => logs.values();
 
-/** log is the newest part of a conversation, as far as this device has it. */
+/** log returns the signal with a conversation's latest cached messages. */
 export function log(conversation: number): Signal<Log> {
   let there = logs.get(conversation);
   if (!there) {
@@ -53,7 +53,7 @@ export function log(conversation: number): Signal<Log> {
   return there;
 }
 
-/** A Person is what the person on this page may know of another: their card. */
+/** Person is a user's card: the profile fields that the current user can see. */
 export interface Person extends PersonItem {
   user_id: string;
 }
@@ -62,10 +62,13 @@ const people = new Map<string, Signal<Person>>();
 let wanted = new Set<string>();
 let ask: (ids: string[]) => void = () => {};
 
-/** current are the people of whom the server has spoken during this visit. What is kept of others may be old. */
+/**
+ * Users whose cards have been requested or received since the page loaded. Other cached cards may be
+ * stale.
+ */
 const current = new Set<string>();
 
-/** person is somebody by user id. Who is not known yet, or only from an earlier visit, is asked for, together with others. */
+/** person returns a user's cached card. If the card is missing or stale, it also schedules a batched fetch. */
 export function person(id: string): Person {
   if (!id) return nobody;
   let there = people.get(id);
@@ -78,7 +81,7 @@ export function person(id: string): Person {
   return there.value;
 }
 
-/** setPersonLoader is who finds out about people. */
+/** setPersonLoader sets the function that fetches missing cards. */
 export const setPersonLoader = (how: typeof ask) => {
   ask = how;
 };
@@ -89,10 +92,13 @@ function askNow() {
   if (ids.length) ask(ids);
 }
 
-/** heads is how many people are known. */
+/** Tracks people.size, so that readers of knownPeople react to new entries. */
 const heads = signal(0);
 
-/** updatePeople writes down what the server says about people. */
+/**
+ * updatePeople merges fields into cached cards. Set `kept` for cards loaded from storage, which still need
+ * a refetch.
+ */
 export function updatePeople(known: Iterable<Partial<Person> & { user_id: string }>, kept = false) {
   for (const k of known) {
     if (!kept && 'first_name' in k) current.add(k.user_id);
@@ -103,14 +109,23 @@ export function updatePeople(known: Iterable<Partial<Person> & { user_id: string
   heads.value = people.size;
 }
 
-/** replacePeople writes down whole cards: what they leave out is gone. */
+/**
+ * replacePeople stores complete cards, clearing any omitted fields. It skips users with a live
+ * subscription.
+ */
 export const replacePeople = (cards: PersonItem[] = []) =>
   updatePeople(cards.filter((c) => !seen.has(c.user_id!)).map(complete));
-/** Only those who may write to somebody get their username with each card. Others keep the one by which they have found them. */
+/**
+ * complete sets a card's omitted fields to undefined. Cards include the username only if the user can be
+ * messaged, so otherwise a previously known username is kept.
+ */
 const complete = (card: PersonItem) =>
   ({ ...empties, ...((card.may_write || card.gone) && { username: undefined }), ...card }) as Person;
 
-/** seen are the people whose latest card the server sends by itself. Others may say less: they do not know where the two meet. */
+/**
+ * Users with a live card subscription. Their cards take precedence, because cards from other calls may
+ * lack fields that a shared chat makes visible.
+ */
 const seen = new Set<string>();
 export function setWatchedPerson(card: PersonItem) {
   seen.add(card.user_id!);
@@ -139,11 +154,11 @@ export const knownPeople = () => {
   return [...people.values()].map((p) => p.value);
 };
 
-/** nobody is who has written what has no author any more. */
+/** Placeholder author for messages from deleted accounts. */
 const nobody: Person = { user_id: '', gone: true };
 
-/** nameOf is what the person on this page calls somebody: by the name that they gave them, if they did. */
+/** nameOf returns a user's display name, preferring the saved contact name. */
 export const nameOf = (p: Person) => whole(p.contact_name) || ownName(p);
-/** ownName is what somebody calls themselves. */
+/** ownName returns a user's profile name, falling back to their username or ID. */
 export const ownName = (p: Person) => (p.gone ? t.deletedAccount : whole(p) || p.username || p.user_id);
 const whole = (name?: ContactName) => [name?.first_name, name?.last_name].filter(Boolean).join(' ');

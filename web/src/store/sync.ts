@@ -1,5 +1,5 @@
-// Brings the server's side and this device together: what was kept is on the screen at once,
-// then comes what has changed since, then what happens.
+// Keeps client state in sync with the server. On startup it shows cached data, fetches the changes since
+// the last sync, and then applies live events.
 
 import { batch, signal, type Signal } from '@preact/signals';
 import type { Event, MessageSent, SyncedDialog } from '../api/types.gen.ts';
@@ -49,10 +49,10 @@ import {
   type Person,
 } from './state.ts';
 
-/** token says up to where this device knows everything. */
+/** The Dialogs.Sync cursor. The client has applied all changes up to it. */
 const token = signal('');
 
-/** startSync shows what is kept, and connects. */
+/** startSync loads the cached state and connects to the server. */
 export async function startSync(session: Session) {
   me.value = session.user;
   openDatabase(session.tenant, session.user);
@@ -83,7 +83,10 @@ export async function startSync(session: Session) {
   connect(session.token, listener);
 }
 
-/** expire deletes messages by this device's clock, while the server cannot say that their time is over. */
+/**
+ * expire deletes disappearing messages by the device's clock while offline. When online, the server sends
+ * expiry events.
+ */
 function expire() {
   if (connected.value) return;
   const now = Date.now();
@@ -102,7 +105,7 @@ function expire() {
   }
 }
 
-/** The events of large conversations do not come by themselves: so often the list asks for them. */
+/** Polling interval in ms for large conversations, which push events only while open. */
 const pollInterval = 60_000;
 
 const listener: Listener = {
@@ -117,11 +120,11 @@ const listener: Listener = {
   behind: () => scheduleSync(),
 };
 
-/** A feature's part of what events change: see hear. */
+/** SyncEvent is the value passed to onEvent listeners: a server event or a Connected notification. */
 export type SyncEvent = (Event & { conversation?: number }) | { type: 'Connected'; conversation?: number };
 const hearers = new Set<(event: SyncEvent) => void>();
 
-/** onEvent tells a feature of every event and signal, and of each new connection. */
+/** onEvent subscribes to all events, signals and reconnects. It returns a function that unsubscribes. */
 export function onEvent(what: (event: SyncEvent) => void): () => void {
   hearers.add(what);
   return () => hearers.delete(what);
@@ -130,7 +133,7 @@ const tell = (event: Event, conversation?: number) => {
   for (const hear of hearers) hear({ ...event, conversation });
 };
 
-/** happened brings an event of a conversation to its log and to the list. */
+/** happened applies a conversation event to its log and dialog, and notifies listeners. */
 function happened(conversation: number, event: Event) {
   if (running) meanwhile.push([conversation, event]);
   batch(() => {
@@ -138,7 +141,7 @@ function happened(conversation: number, event: Event) {
     const overtaken =
       event.type === 'MessageSent' &&
       event.seq! <= (dialogs.value.get(conversation)?.state?.head ?? 0) &&
-      beginsAfter(there.value, event.seq!); // By a sync.
+      beginsAfter(there.value, event.seq!); // A sync has already moved the log past this message.
     if (!overtaken)
       changeLog(conversation, (part) =>
         keepNewest(applyEvent(part, event), visited.has(conversation) ? Infinity : 4 * pageSize),
@@ -148,10 +151,10 @@ function happened(conversation: number, event: Event) {
   });
   if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
   if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
-    scheduleSync(); // Only the server knows whether a post is for them.
+    scheduleSync(); // A Stub needs a sync to learn whether the user can see the post.
 }
 
-/** After these the server is asked how the list is now. */
+/** Event types that trigger a sync of the chat list. */
 const touchesList = new Set<Event['type']>([
   'DialogJoined',
   'DialogLeft',
@@ -177,7 +180,7 @@ const touchesList = new Set<Event['type']>([
   'CustomRolesChanged',
 ]);
 
-/** own is an event of the person's own log. */
+/** own handles an event from the user's personal log. */
 function own(event: Event) {
   tell(event);
   if (event.type === 'MessagesHidden') changeLog(event.body.conversation_id!, (part) => applyEvent(part, event));
@@ -193,7 +196,7 @@ function own(event: Event) {
     throttled(
       () => fetchProfiles(event.body.user_id ? [event.body.user_id] : knownPeople().map((p) => p.user_id)),
       `card ${event.body.user_id}`,
-    ); // Without a name it may be anybody.
+    ); // Without a user ID, refetch all cards.
   }
   if (touchesList.has(event.type)) scheduleSync();
 }
@@ -206,7 +209,7 @@ function signalled(event: Event) {
   const { user_id, seq = 0 } = event.body;
   const read = event.type === 'ReadMoved';
   if (user_id === me.value) {
-    if (read && seq > (dialogs.value.get(conversation)?.state?.read ?? 0)) scheduleSync(); // On another device: what is left is counted there.
+    if (read && seq > (dialogs.value.get(conversation)?.state?.read ?? 0)) scheduleSync(); // Read on another device: fetch the new unread count.
     return;
   }
   const mark = read ? 'peer_read' : 'peer_delivered';
@@ -216,7 +219,7 @@ function signalled(event: Event) {
 // biome-ignore lint/correctness/noUnusedVariables: `||=` reads it
 let waiting = 0;
 
-/** scheduleSync synchronizes, once for everything that happens within a moment. */
+/** scheduleSync requests a sync. Calls within 150 ms are coalesced. */
 export const scheduleSync = () => {
   waiting ||= self.setTimeout(
     () => {
@@ -230,16 +233,19 @@ export const scheduleSync = () => {
 let running: Promise<void> | undefined;
 let anew = false;
 
-/** catchingUp says that what arrives may have been missed earlier. It ends with the next sync, or with the connection. */
+/**
+ * catchingUp is true while the client is fetching missed events. It resets when the sync completes or is
+ * abandoned.
+ */
 export const catchingUp = signal(false);
 
-/** meanwhile are the events since the running sync began. Its pages may be older, so they are applied again. */
+/** Events received during the running sync. They are reapplied after each page, which may predate them. */
 let meanwhile: [conversation: number, event: Event][] = [];
 
-/** askAgain is how long a server that was too busy to answer is left alone, in ms. */
+/** Retry delay after a transient error, in ms. */
 const askAgain = 5000;
 
-/** synchronize gets everything that this device has missed. */
+/** synchronize fetches all missed changes. If a sync is already running, it schedules another pass. */
 function synchronize(): Promise<void> {
   anew = true;
   return (running ??= (async () => {
@@ -251,7 +257,7 @@ function synchronize(): Promise<void> {
       }
     } catch (no) {
       if ((no as ApiError).passing && connected.value) setTimeout(scheduleSync, askAgain);
-      else catchingUp.value = false; // The next connection goes on where this has ended.
+      else catchingUp.value = false; // The next connection resumes from the current token.
     } finally {
       running = undefined;
       meanwhile = [];
@@ -262,7 +268,7 @@ function synchronize(): Promise<void> {
 async function pages() {
   if (!token.value && !dialogs.value.size) await firstScreen();
   for (let lost = false; ; ) {
-    // lost: the server has other data than this device remembers.
+    // `lost` is set once the server signals a reset, which invalidates the whole cache.
     const page = await call('Dialogs.Sync', { token: token.value, people: true });
     lost ||= Boolean(page.reset);
     for (const d of page.dialogs ?? [])
@@ -277,7 +283,7 @@ async function pages() {
   }
 }
 
-/** renew gets the messages that take the place of those on the screen, so that it is not empty for a moment. */
+/** renew prefetches an open chat's latest messages before a reset, so that the chat does not flash empty. */
 async function renew(d: SyncedDialog) {
   const newest = await call('Messages.History', { conversation_id: d.dialog!.conversation_id!, limit: pageSize }).catch(
     (no: ApiError) => {
@@ -285,10 +291,13 @@ async function renew(d: SyncedDialog) {
     },
   );
   [d.reset, d.events] = [true, newest?.events];
-  anew = true; // What has happened meanwhile comes with the next round.
+  anew = true; // Sync again to pick up changes made during this fetch.
 }
 
-/** firstScreen asks for the top of the list alone, for who has never been here. */
+/**
+ * firstScreen fetches the top of the chat list, so that a new device can render before its full sync
+ * completes.
+ */
 async function firstScreen() {
   const page = await call('Dialogs.List', { pinned_first: true, people: true, limit: 30 });
   batch(() => {
@@ -312,7 +321,7 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   const id = item!.conversation_id!;
   if (left) return dropConversation(id);
   for (const { method, request } of outbox.value) {
-    // What the person has just set stays.
+    // Preserve settings changes that are still in the outbox.
     const name = settings[method];
     if (name && request.conversation_id === id)
       item!.settings = { ...item!.settings, [name]: (dialogs.value.get(id) ?? item!).settings?.[name] };
@@ -326,7 +335,7 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
     newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
   );
   if (item!.info?.type !== 'TRIBE') {
-    // Its posts are asked for each time.
+    // Tribes are skipped because their posts are always fetched on demand.
     if (reset || more) replaceLog(id, { ...fromPage({ events }), before: true });
     else changeLog(id, (part) => events.reduce(applyEvent, part));
     changeLog(id, (part) => without(newer.reduce(applyEvent, part), hidden));
@@ -334,7 +343,7 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   if (untold) updateDialog(id, (d) => ({ ...dialog.readTo(d, untold, log(id).value, me.value), untold }));
 }
 
-/** dropConversation drops what this device has of a conversation that the person has left. */
+/** dropConversation removes a conversation's dialog and cached messages. */
 export function dropConversation(conversation: number) {
   const rest = new Map(dialogs.value);
   rest.delete(conversation);
@@ -342,7 +351,7 @@ export function dropConversation(conversation: number) {
   log(conversation).value = empty;
 }
 
-/** settled turns what the server has acknowledged into what everybody sees, before its event comes. */
+/** settled adds an acknowledged message to the log without waiting for its event. */
 function settled(sent: OutboxItem, reply: unknown) {
   const conversation = sent.request.conversation_id;
   const content = contentOf(sent);
@@ -352,7 +361,7 @@ function settled(sent: OutboxItem, reply: unknown) {
     !dialogs.value.has(conversation) ||
     dialogs.value.get(conversation)!.info?.type === 'TRIBE'
   )
-    return; // Comments and the posts of tribes are in no log here.
+    return; // Comments and tribe posts are not cached in logs.
   const { seq, at } = reply as { seq: number; at: number };
   const { reply: to, auto_delete_seconds } = (sent as OutboxItem<'Messages.Send'>).request;
   const there = log(conversation);
@@ -362,19 +371,22 @@ function settled(sent: OutboxItem, reply: unknown) {
     ...(to && { reply_to: to.seq, quote_offset: to.quote_offset, quote_length: to.quote_length }),
   };
   if (lacks(there.value, seq) && seq > (dialogs.value.get(conversation)!.state?.head ?? 0)) {
-    // An older one may be deleted, or stand before a gap.
+    // Insert only past the head. An older message could be deleted already, or leave a gap in the log.
     there.value = put(there.value, { type: 'MessageSent', seq, at, by: me.value, body } as Message);
   }
 }
 
-/** edited are the messages that have to be asked for. However many a conversation has, it has one turn among the others. */
+/**
+ * Seqs of edited messages to refetch, by conversation. Each conversation uses one throttle slot, so it
+ * cannot starve other requests.
+ */
 const edited = new Map<number, Set<number>>();
 
 function doubtText(conversation: number, seq: number) {
   if (dialogs.value.get(conversation)?.state?.last?.seq === seq) scheduleSync();
   const kept = (seq: number) =>
     log(conversation).value.rows.some((r) => r.seq === seq || (isMessage(r) && r.body.reply_to === seq));
-  const here = (seq: number) => visited.has(conversation) || kept(seq); // The screen may have an older part.
+  const here = (seq: number) => visited.has(conversation) || kept(seq); // An open chat may be showing older history.
   if (!here(seq)) return;
   const seqs = (edited.get(conversation) ?? new Set()).add(seq);
   edited.set(conversation, seqs);
@@ -390,7 +402,7 @@ function doubtText(conversation: number, seq: number) {
   }, seqs);
 }
 
-/** again asks for one message, whose event did not say what it says now. */
+/** again refetches a message whose edit event did not include the new content. */
 async function again(conversation: number, seq: number) {
   const { events = [] } = await call('Messages.History', { conversation_id: conversation, around: seq, limit: 1 });
   const message = find(fromPage({ events }), seq)?.body;
@@ -400,10 +412,10 @@ async function again(conversation: number, seq: number) {
   tell(edit, conversation);
 }
 
-/** unknown are the people of whom nobody could be asked without a connection. */
+/** IDs of users whose cards failed to load. They are retried on reconnect. */
 const unknown: string[] = [];
 
-/** fetchProfiles asks how people are now. Who shares a group with them may see more there. */
+/** fetchProfiles refetches users' cards. Passing a shared conversation may grant access to more fields. */
 export async function fetchProfiles(ids: readonly string[], conversation_id?: number) {
   for (let i = 0; i < ids.length; i += 50) {
     const some = ids.slice(i, i + 50);
@@ -415,25 +427,34 @@ export async function fetchProfiles(ids: readonly string[], conversation_id?: nu
   }
 }
 
-/** DetachedLog part of a log is where a jump has led, if the newest part does not go back to there. */
+/**
+ * DetachedLog holds the older history shown after a jump, while there is a gap between it and the main
+ * log.
+ */
 export type DetachedLog = Signal<Log | undefined>;
 
-/** visited are the conversations on the screen. */
+/** The open conversations and their detached logs. */
 const visited = new Map<number, DetachedLog | undefined>();
 
-/** changeLog changes all that this device has of a log: the newest part, and an old one. */
+/** changeLog applies a change to a conversation's main log and its detached log. */
 function changeLog(conversation: number, how: (part: Log) => Log) {
   for (const part of [log(conversation), visited.get(conversation)]) if (part?.value) part.value = how(part.value);
 }
 
-/** replaceLog gives up all that this device has of a log for a newest part. The screen asks again for what it shows. */
+/**
+ * replaceLog replaces the main log and discards the detached log. The view refetches any messages that it
+ * still needs.
+ */
 function replaceLog(conversation: number, newest: Log) {
   const old = visited.get(conversation);
   if (old) old.value = undefined;
   log(conversation).value = newest;
 }
 
-/** trackConversation keeps the newest part of a conversation up to date while it is on the screen, and an old one. */
+/**
+ * trackConversation keeps an open conversation's main and detached logs up to date. It returns a function
+ * that stops tracking.
+ */
 export function trackConversation(conversation: number, old?: DetachedLog): () => void {
   const refresh = () =>
     call('Messages.History', { conversation_id: conversation, limit: pageSize }).then(
@@ -441,7 +462,7 @@ export function trackConversation(conversation: number, old?: DetachedLog): () =
         log(conversation).value = mergeLatest(log(conversation).value, newest);
       },
       () => {},
-    ); // Offline: what is kept is shown.
+    ); // Offline: keep the cached messages.
   const there = log(conversation).value;
   if (there.before && there.rows.length < pageSize) void refresh();
   visited.set(conversation, old);
@@ -449,19 +470,22 @@ export function trackConversation(conversation: number, old?: DetachedLog): () =
   if (stop && connected.value) {
     catchingUp.value = true;
     scheduleSync();
-  } // Nobody has told this device what was written and deleted there.
+  } // Large conversations push no events while closed, so catch up.
   return () => {
     if (visited.get(conversation) === old) visited.delete(conversation);
     stop?.();
   };
 }
 
-/** invalidate makes the screens of a tribe or a page ask again for what they show. */
+/** invalidate makes the open views of a tribe or page refetch their data. */
 export const invalidate = (conversation: number) => tell({ type: 'AccessChanged', body: {} } as Event, conversation);
 
-/** watchConversation hears a large tribe, or the comments on a post, until the returned function is called. AccessChanged says that something may have been missed. */
+/**
+ * watchConversation subscribes to a large tribe or a comment thread, and returns a function that
+ * unsubscribes. It emits AccessChanged when events may have been missed.
+ */
 export const watchConversation = (conversation: number) =>
   watch(conversation, listener, () => invalidate(conversation));
 
-/** pageSize is how many messages are loaded at a time. */
+/** pageSize is the number of messages per history request. */
 export const pageSize = 60;

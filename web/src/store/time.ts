@@ -1,8 +1,12 @@
-// The server's time. This device's clock may be wrong, and that of `kith dev --clock` runs faster.
+// Estimates the server's time. The device's clock may be wrong, and `kith dev --clock` speeds up the
+// server's clock.
 
 import { signal } from '@preact/signals';
 
-/** ClockSample is what the server's clock has said, and when that was on this device. */
+/**
+ * ClockSample pairs a server time with the device time at which it was received, both in Unix ms. `speed`
+ * is the rate of the server's clock.
+ */
 export interface ClockSample {
   server: number;
   device: number;
@@ -11,7 +15,7 @@ export interface ClockSample {
 
 let reading: ClockSample = { server: 0, device: 0, speed: 1 };
 
-/** speed is a signal, so that a timer which was set before the server has said it is set again. */
+/** A signal, so that timers are rescheduled once the server's clock speed is known. */
 const speed = signal(1);
 
 export const setTime = (to: ClockSample) => {
@@ -19,8 +23,11 @@ export const setTime = (to: ClockSample) => {
   speed.value = to.speed;
 };
 
-/** serverNow is this device's time until the server has said its own. */
+/**
+ * serverNow returns the estimated server time in Unix ms. Before the first sample, it returns the device's
+ * time.
+ */
 export const serverNow = (device = Date.now()) => reading.server + (device - reading.device) * reading.speed;
 
-/** toDeviceDelay is how long it takes until a time has passed on the server, in ms, but at least a second. */
+/** toDeviceDelay converts a duration in server ms to real ms, with a minimum of 1 second. */
 export const toDeviceDelay = (ms: number) => Math.max(1000, ms / speed.value);

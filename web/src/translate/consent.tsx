@@ -1,4 +1,5 @@
-// Before anything leaves: who gets what, into which language, and whether the person agrees.
+// The consent sheet shown before messages are sent for translation or transcription. It names the
+// provider, lists the data shared and asks for the target language.
 
 import { useSignal } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
@@ -12,10 +13,13 @@ import { requested } from './state.ts';
 import { fetchOffer, chooseLanguage, targetLanguage, offer, setRequested } from './requests.ts';
 import { languageName, strings } from './strings.ts';
 
-/** errorMessage returns why something has failed. */
+/** errorMessage returns an error's message. Network errors have none, so it falls back to "no connection". */
 export const errorMessage = (no: unknown) => (no as ApiError).message || strings.noConnection;
 
-/** toggle shows or hides a translation or a transcript: see `asked`. With choose, the person is asked for the language in any case. */
+/**
+ * toggle shows or hides a translation or transcript. `what` is a key in `requested`. If `choose` is set,
+ * it always opens the language picker.
+ */
 export async function toggle(what: string, voice?: boolean, choose?: boolean) {
   if (!choose && requested.value.includes(what)) return setRequested(requested.value.filter((one) => one !== what));
   const show = () => {
@@ -36,7 +40,10 @@ export async function toggle(what: string, voice?: boolean, choose?: boolean) {
   }
 }
 
-/** likely is the language that the person most likely wants. */
+/**
+ * likely picks the default target language from the last choice, the UI language and the browser's
+ * languages, in that order.
+ */
 function likely(languages: string[]): string {
   const alike = (wanted: string) =>
     languages.find((code) => code === wanted) ?? languages.find((code) => code.split('-')[0] === wanted.split('-')[0]);

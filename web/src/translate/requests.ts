@@ -1,4 +1,4 @@
-// Asks the server for translations and transcripts. They are never stored on the device.
+// Fetches translations and transcripts. Results are never persisted on the device.
 
 import { signal } from '@preact/signals';
 import { httpCall } from '../api/http.ts';
@@ -9,7 +9,7 @@ import { onEvent } from '../store/sync.ts';
 import { language } from '../i18n/index.ts';
 import { requested } from './state.ts';
 
-/** targetLanguage is the language that the person has chosen; empty: none yet. */
+/** targetLanguage is the code of the chosen translation language, or empty if none is chosen. */
 export const targetLanguage = signal((await load<string>('into')).get('into') ?? '');
 
 export function chooseLanguage(code: string) {
@@ -29,7 +29,7 @@ export function setRequested(now: readonly string[]) {
   );
 }
 
-/** results go with their content: an edited message has another one, and a deleted one none. */
+/** results caches translations by content object, so editing or deleting a message invalidates its entry. */
 export let results = new WeakMap<object, TranslateResponse & { into: string }>();
 
 onEvent((event) => {
@@ -40,15 +40,21 @@ onEvent((event) => {
   setRequested(purpose === 'translation' ? [] : requested.value.filter((one) => !one.includes('/')));
 });
 
-/** The server takes three requests of a person at a time. One is left for their other devices. */
+/**
+ * Available request slots. The server allows 3 concurrent requests per user; one is left for other
+ * devices.
+ */
 let free = 2;
 const waiting: (() => void)[] = [];
 /** requestTimeout (ms) exceeds the server's limits: 10 minutes for the model and 2 for moderation. */
 const requestTimeout = 13 * 60_000;
-/** When the server asks for a pause, it gets so many of so many ms. */
+/** The number of retries after a rate limit error, and the delay between them in ms. */
 const [pauses, pause] = [5, 1500];
 
-/** fetchResult waits for a turn, the latest first: that is what the person looks at. Without a language it transcribes. */
+/**
+ * fetchResult translates a message, or transcribes it if `to` is empty. Queued requests run newest first,
+ * because the newest are most likely on screen.
+ */
 export async function fetchResult(
   place: { conversation_id: number; seq: number },
   to: string,

@@ -1,4 +1,5 @@
-// What the person has asked to have translated or written down. Only this file of the folder is in the first load.
+// Tracks which chats and messages to translate or transcribe. This is the only translation module in the
+// initial bundle.
 
 import { signal } from '@preact/signals';
 import type { Dialog } from '../store/dialog.ts';
@@ -6,7 +7,10 @@ import { load } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
 import { userResource } from '../store/resource.ts';
 
-/** purposes are those for which this server asks. "translation" and "transcription" are among them if it can do that. */
+/**
+ * purposes lists the server's consent purposes. It includes "translation" and "transcription" only if
+ * those features are available.
+ */
 export const purposes = userResource<readonly (string | undefined)[]>({
   key: 'purposes',
   first: [],
@@ -15,7 +19,10 @@ export const purposes = userResource<readonly (string | undefined)[]>({
   ask: async (from) => (await from('Consents.List', {})).consents?.map((c) => c.purpose) ?? [],
 });
 
-/** requested has "chat/seq" for a message, and "chat" for all that others write there. The device keeps only the chats. */
+/**
+ * requested contains "<conversation>/<seq>" for single messages, and "<conversation>" for all incoming
+ * messages in a chat. Only chat keys are persisted.
+ */
 export const requested = signal<readonly string[]>([]);
 void load<string[]>('translated').then((kept) => {
   requested.value = [...requested.value, ...(kept.get('translated') ?? [])];
@@ -24,7 +31,7 @@ void load<string[]>('translated').then((kept) => {
 export const isRequested = (d: Dialog, seq?: number) =>
   !d.info?.protected && requested.value.includes(`${d.conversation_id}${seq ? `/${seq}` : ''}`);
 
-/** isTranslatable says whether the server would pass on a chat, or one of its messages. */
+/** isTranslatable reports whether the server allows translating or transcribing a chat or message. */
 export const isTranslatable = (d: Dialog, body?: Message['body']) =>
   !d.info?.protected &&
   !body?.auto_delete_seconds &&

@@ -1,4 +1,4 @@
-// The strings of translations. They are loaded with their screens, in the language of the page.
+// Lazy-loaded strings for message translation, in the current language.
 
 import { language } from '../i18n/index.ts';
 import { loadStrings } from '../i18n/load.ts';
@@ -6,6 +6,6 @@ import type { Strings } from './i18n/en.ts';
 
 export const strings = await loadStrings<Strings>((next) => import(`./i18n/${next}.ts`));
 
-/** languageName returns the name of a language, in that of the page. */
+/** languageName returns the localized name for a language code. */
 export const languageName = (code: string) =>
   new Intl.DisplayNames(language.value, { type: 'language' }).of(code) ?? code;

@@ -1,4 +1,4 @@
-// A translation or a transcript below its message, and the line above a chat that is being translated.
+// Renders translations and transcripts below messages, and the banner of an auto-translated chat.
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -14,14 +14,17 @@ import { languageName, strings } from './strings.ts';
 
 export { toggle };
 
-/** stopped says why chats are not translated any further. It is said once, and not below each message. */
+/**
+ * The error that paused automatic translation. It is shown once in the banner instead of under each
+ * message.
+ */
 const stopped = signal('');
 
 interface Props {
   conversation: number;
   seq: number;
   content: Content;
-  chosen: boolean; // The person has asked for this message, and not only for its chat. Otherwise nothing is shown but a result.
+  chosen: boolean; // True if requested for this message. Chat-wide translation hides progress and errors.
 }
 
 export function MessageTranslation({ conversation, seq, content, chosen }: Props) {
@@ -29,7 +32,7 @@ export function MessageTranslation({ conversation, seq, content, chosen }: Props
   const has = content.voice ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
   const box = useRef<HTMLDivElement>(null);
   const failed = useSignal<ApiError | undefined>(undefined);
-  const turn = useSignal(0); // It changes when there is a result, and to try again.
+  const turn = useSignal(0); // Incremented to rerender or retry.
   const known = results.get(content);
   const result = known?.into === to ? known : undefined;
   const paused = !chosen && (Boolean(stopped.value) || !connected.value);
@@ -126,14 +129,17 @@ export function MessageTranslation({ conversation, seq, content, chosen }: Props
   );
 }
 
-/** agreed tells a consent that has ended from an author who does not allow it, which is about one message only. */
+/**
+ * agreed reports whether translation consent is still given. If so, a `denied` error means only that one
+ * message's author disallows translation.
+ */
 const agreed = () =>
   call('Consents.List', {}).then(
     ({ consents }) => consents?.some((c) => c.purpose === 'translation' && c.given),
     () => true,
   );
 
-/** The server translates no text of more than 5,000 characters. */
+/** isLong reports whether a text exceeds the server's translation limit of 5,000 characters. */
 const isLong = (content: Content) => [...(content.text?.text ?? '')].length > 5000;
 
 export function TranslationBanner({ conversation }: { conversation: number }) {

@@ -1,5 +1,5 @@
-// Faces: people are round, groups and channels are square, tribes are hexagons. Without an image they have
-// their initials on a colour of their own. Assistants have a sign that nobody else can have.
+// Avatars are round for users, square for groups and channels, and hexagonal for tribes. They fall back to
+// initials on a colored background. Assistants use a reserved icon.
 
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -9,7 +9,7 @@ import { nameOf, person } from '../store/state.ts';
 import { Icon } from './icons.tsx';
 import { Lazy } from './lazy.tsx';
 
-/** hue is the same for the same id everywhere, so that a name has one colour. */
+/** hue hashes an ID to a hue in degrees, so that each user or chat has a consistent color. */
 export function hue(id: string | number): number {
   let h = 7;
   for (const c of String(id)) h = (h * 31 + c.charCodeAt(0)) % 997;
@@ -25,7 +25,10 @@ function initials(name: string): string {
   return (first(words[0]) + (words.length > 1 ? first(words.at(-1)) : '')).toUpperCase() || '#';
 }
 
-/** isBundledImage says whether an address is that of an image that comes with the page. Other people choose it, so no other address is loaded. */
+/**
+ * isBundledImage reports whether a URL refers to an image that ships with the app. Image URLs come from
+ * other users, so no other URL may be loaded.
+ */
 export const isBundledImage = (address = '') => /^\/art\/[\w-]+\.svg$/.test(address);
 
 interface AvatarProps {
@@ -40,9 +43,9 @@ interface AvatarProps {
 
 const photos = () => import('../files/avatar-photo.tsx');
 
-/** Avatar is an image without words: the name is beside it. */
+/** Avatar is hidden from screen readers, so callers must show the name next to it. */
 export function Avatar({ id, name, image, size, shape, here, children }: AvatarProps) {
-  const missing = useSignal(''); // An image that could not be loaded, for example without a network.
+  const missing = useSignal(''); // URL of an image that failed to load.
   if (isAssistant(`${id}`))
     return (
       <span class="face tribe model" style={size ? { '--d': `${size}px` } : undefined} aria-hidden="true">

@@ -1,4 +1,4 @@
-// What the operator of the server says about a person, next to their name.
+// The badge next to a user's name, such as the "verified" or "scam" mark set by the operator.
 
 import type { PersonItem } from '../api/types.gen.ts';
 import { t } from '../i18n/index.ts';

@@ -1,15 +1,28 @@
-// Another site can open any screen under somebody's pointer, between two clicks that were meant for that site (296).
+// Defends against double-clickjacking, in which another site opens this app under the pointer between two
+// clicks. See decision 296.
 
-/** clickDelay is how long a page must be in view, without a click, before it takes its first one. Browsers guard their own questions for as long. */
+/**
+ * How long the page must be visible and free of clicks before it accepts one, in ms. Browsers use the same
+ * delay for their own prompts.
+ */
 const clickDelay = 500;
-/** loading is how long new buttons count as a part of the page that is appearing. It ends, so that a busy screen stays usable. */
+/**
+ * For this many ms after load, newly added controls restart the delay. The limit keeps frequently updating
+ * screens usable.
+ */
 const loading = 10_000;
 const controls = '.button, .wide, input';
 
-/** hasInteracted says whether the person has pressed anything on this page. Until then, only a link has decided where they are. */
+/**
+ * hasInteracted is true after the first accepted click or key press. Until then, an untrusted link may
+ * have chosen the current screen.
+ */
 export let hasInteracted = false;
 
-/** guardFirstClick is called when the page appears. linked: an address has chosen its screen. */
+/**
+ * guardFirstClick briefly blocks clicks if the page was opened through a deep link (`linked`). Call it
+ * after the first render.
+ */
 export function guardFirstClick(linked: boolean) {
   const { classList } = document.documentElement;
   let timer: ReturnType<typeof setTimeout>;

@@ -1,11 +1,11 @@
-// How far points are apart, and where a map draws them.
+// Great-circle distances and map projection.
 
 export interface Point {
   latitude?: number;
   longitude?: number;
 }
 
-const radius = 6_371_007; // In m.
+const radius = 6_371_007; // Earth's radius in meters.
 const radians = (degrees = 0) => (degrees * Math.PI) / 180;
 
 export function distanceMetres(p: Point, q: Point): number {
@@ -16,7 +16,10 @@ export function distanceMetres(p: Point, q: Point): number {
   return 2 * radius * Math.asin(Math.min(1, Math.sqrt(chord)));
 }
 
-/** offset is how many metres a point is east and south of another. It keeps their distance, also across a pole or the date line. */
+/**
+ * offset returns how many meters `to` is east and south of `from`. It uses an azimuthal equidistant
+ * projection, which also works across the poles and the date line.
+ */
 export function offset(from: Point, to: Point): [x: number, y: number] {
   const [a, b, east] = [radians(from.latitude), radians(to.latitude), radians(to.longitude) - radians(from.longitude)];
   const bearing = Math.atan2(

@@ -1,4 +1,4 @@
-// Icons: 24 × 24, one line of 1.7, drawn for Kith. web/mockups has those of screens to come.
+// Kith's icon set, drawn on a 24 × 24 grid with a stroke width of 1.7.
 
 const lines = {
   ask: 'M11 4.5c.8 4.6 2.9 6.7 7.5 7.5-4.6.8-6.7 2.9-7.5 7.5-.8-4.6-2.9-6.7-7.5-7.5 4.6-.8 6.7-2.9 7.5-7.5zM19 3.5v4M17 5.5h4',
@@ -80,7 +80,7 @@ const lines = {
 
 export type IconName = keyof typeof lines;
 
-/** Icon is a drawing without words: what it stands for is written beside it, or read out. */
+/** Icon is hidden from screen readers, so callers must provide a label. */
 export const Icon = ({ name, small }: { name: IconName; small?: boolean }) => (
   <svg class={`i i-${name}${small ? ' s' : ''}`} viewBox="0 0 24 24" aria-hidden="true">
     <path d={lines[name]} />

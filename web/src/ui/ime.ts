@@ -1,4 +1,5 @@
-// Keeps the keys of an input method (IME) away from the app, so that no key handler needs its own check.
+// Filters out key events that belong to an input method (IME), so that key handlers need no check of their
+// own.
 
 /** The keyCode of a key that an input method has processed (W3C UI Events). */
 const processed = 229;

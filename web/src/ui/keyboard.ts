@@ -1,9 +1,12 @@
-// Arrow keys: up and down go from one item of a list to the next, to the sides through what can
-// be done in one. So Tab needs to stop only once in a list, however long it is.
+// Keyboard navigation for lists. Each list is one tab stop. Up and Down move between items, and Left and
+// Right move between the controls of an item.
 
 const at = () => document.activeElement as HTMLElement;
 
-/** moveFocus goes through a menu or a list. Its items have data-item. */
+/**
+ * moveFocus handles the arrow, Home and End keys in a menu or list. Items need `data-item` or the menuitem
+ * role.
+ */
 export function moveFocus(event: KeyboardEvent) {
   if (moveFocusSideways(event)) return;
   const step = { ArrowDown: 1, ArrowUp: -1, Home: -Infinity, End: Infinity }[event.key];
@@ -15,7 +18,10 @@ export function moveFocus(event: KeyboardEvent) {
   event.preventDefault();
 }
 
-/** moveFocusSideways goes to the next or the last thing in the same item, and says whether the key was for that. */
+/**
+ * moveFocusSideways focuses the next or previous control in an item, and reports whether it handled the
+ * key.
+ */
 export function moveFocusSideways(event: KeyboardEvent): boolean {
   const one = at().closest<HTMLElement>('.bubble, .quick, li');
   const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
@@ -30,13 +36,16 @@ export function moveFocusSideways(event: KeyboardEvent): boolean {
 
 const itemsOf = (box: HTMLElement) => [...box.querySelectorAll<HTMLElement>('[role=menuitem], [data-item]')];
 
-/** rovingTabIndex makes a list one stop for Tab: it leads to the item that is open, or to the first. What is in it has tabIndex -1. */
+/**
+ * rovingTabIndex holds the props that make a list a single tab stop. Tabbing in focuses the current or
+ * first item. Items must have tabIndex -1.
+ */
 export const rovingTabIndex = {
   tabIndex: 0,
   onKeyDown: moveFocus,
   onFocusIn({ currentTarget: list, target }: FocusEvent & { currentTarget: HTMLElement }) {
-    if (target === list && !list.matches(':focus-visible')) return; // A click beside the items.
-    list.tabIndex = -1; // Otherwise Shift+Tab would not leave it.
+    if (target === list && !list.matches(':focus-visible')) return; // Ignore clicks on empty space.
+    list.tabIndex = -1; // Allows Shift+Tab to leave the list.
     if (target === list) (list.querySelector<HTMLElement>('[data-item][aria-current]') ?? itemsOf(list)[0])?.focus();
   },
   onFocusOut({ currentTarget: list, relatedTarget }: FocusEvent & { currentTarget: HTMLElement }) {
@@ -44,7 +53,7 @@ export const rovingTabIndex = {
   },
 };
 
-/** focusList leads from a field to the list below it: by the arrow, or by any key if the caller says so. */
+/** focusList moves focus from a field to the list below it on ArrowDown, or on any key if `anyKey` is set. */
 export function focusList(event: KeyboardEvent, anyKey = false) {
   if (event.key !== 'ArrowDown' && !anyKey) return;
   const list = (event.currentTarget as HTMLElement).closest('dialog, section')!.querySelector<HTMLElement>('ul.scroll');

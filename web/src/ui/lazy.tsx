@@ -1,5 +1,5 @@
-// Screens that are loaded when they are first opened. Until then, and only after a moment,
-// the page says that it is loading.
+// Loads a component on first render. Nothing is shown while it loads, and an error is shown if loading
+// fails.
 
 import { signal, useSignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
@@ -12,7 +12,7 @@ interface Props<M, K extends keyof M> {
   load: () => Promise<M>;
   what: K;
   props?: M[K] extends ComponentType<infer P> ? P : never;
-  quiet?: boolean; // It is a small part of a screen, without room to say that it could not be loaded.
+  quiet?: boolean; // Hides the load error, for components too small to display it.
 }
 
 export function Lazy<M extends Record<string, unknown>, K extends keyof M & string>({
@@ -47,7 +47,7 @@ export function Lazy<M extends Record<string, unknown>, K extends keyof M & stri
 
 const loaded = signal<ReadonlyMap<string, ComponentType>>(new Map());
 
-// Menus and sheets are loaded by a click. If that fails and nobody has caught it, the page says so.
+// Show a toast if a dynamic import, such as a menu or sheet, fails and no caller handles the error.
 let unloaded: unknown;
 addEventListener('vite:preloadError', (event) => {
   unloaded = (event as Event & { payload: unknown }).payload;

@@ -1,11 +1,13 @@
-// A finger that rests on something asks for its menu, like the second button of a mouse.
-// Where the browser does not say so itself, this does.
+// Fires a contextmenu event on long press, for touch browsers that do not fire it natively.
 
-/** Browsers that say it do so within half a second. The finger may move a little. */
+/**
+ * Press duration in ms and movement tolerance in px. Native contextmenu events fire within 500 ms, so they
+ * take precedence.
+ */
 const long = 550;
 const far = 10;
 
-/** listenForLongPress begins to watch for it on the whole page. */
+/** listenForLongPress installs the global long-press listener. */
 export function listenForLongPress() {
   addEventListener('pointerdown', ({ pointerType, isPrimary, target, clientX, clientY }) => {
     if (pointerType === 'mouse' || !isPrimary) return;
@@ -32,7 +34,7 @@ export function listenForLongPress() {
   });
 }
 
-/** swallowClick drops the click that comes when the finger goes: it was not meant for what is there. */
+/** swallowClick suppresses the click that follows the release of a long press. */
 function swallowClick() {
   const stop = new AbortController();
   addEventListener(

@@ -1,4 +1,4 @@
-// What maps share: their ground, its size, and their scale.
+// Shared map helpers: size tracking, the scale bar and distance formatting.
 
 import { useSignal } from '@preact/signals';
 import type { RefObject } from 'preact';
@@ -19,7 +19,10 @@ export function useSize(box: RefObject<HTMLElement | null>) {
   return size.value;
 }
 
-/** roundDistance returns the longest round distance, in km, that has room in `most` px. */
+/**
+ * roundDistance returns the largest round distance in km (1, 2 or 5 times a power of 10) that fits in
+ * `most` px.
+ */
 export function roundDistance(perKm: number, most: number) {
   const power = 10 ** Math.floor(Math.log10(most / perKm));
   return power * ([5, 2].find((n) => n * power * perKm <= most) ?? 1);

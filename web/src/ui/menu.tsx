@@ -1,5 +1,4 @@
-// A menu opens where the person is, closes with Esc or a click elsewhere, and gives the
-// focus back.
+// Popup menus. A menu closes on Esc or an outside click, and then restores focus.
 
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -17,7 +16,7 @@ export interface MenuItem {
 export interface MenuPosition {
   x: number;
   y: number;
-  over: number; // Where a menu ends if there is no room below.
+  over: number; // The menu's bottom edge if it has to open upward.
 }
 
 interface MenuState extends MenuPosition {
@@ -28,7 +27,10 @@ interface MenuState extends MenuPosition {
 }
 const opened = signal<MenuState | undefined>(undefined);
 
-/** menuPosition is where a menu opens: at a click of the second button, or below what was used. */
+/**
+ * menuPosition returns the pointer position for a right-click, and otherwise a point below the event's
+ * element.
+ */
 export function menuPosition(event: Event): MenuPosition {
   const { left, top, bottom } = ((event.currentTarget ?? event.target) as HTMLElement).getBoundingClientRect();
   return event instanceof MouseEvent && event.type === 'contextmenu' && event.clientX
@@ -36,7 +38,10 @@ export function menuPosition(event: Event): MenuPosition {
     : { x: left, y: bottom + 4, over: top - 4 };
 }
 
-/** openMenu opens a menu where something has happened. above stands over the items; back gets the focus after it. */
+/**
+ * openMenu opens a menu at an event or position. `above` is rendered above the items, and `back` receives
+ * focus when the menu closes.
+ */
 export function openMenu(
   at: Event | MenuPosition,
   label: string,
@@ -58,7 +63,7 @@ export const closeMenu = () => {
   opened.value = undefined;
 };
 
-/** Menu shows the one that is open. It stands once in the page. */
+/** Menu renders the open menu. Mount it once per page. */
 export function Menu() {
   const menu = opened.value;
   const box = useRef<HTMLDivElement>(null);
@@ -70,14 +75,15 @@ export function Menu() {
     el.style.left = `${Math.max(8, Math.min(menu.x, innerWidth - width - 8))}px`;
     el.style.top = `${menu.y + height > innerHeight - 8 ? Math.max(8, menu.over - height) : menu.y}px`;
     el.querySelector<HTMLElement>('[role=menuitem]')?.focus();
-    // The browser's own way to close a popup would take the end of a long press for a click elsewhere.
+    // Handle outside clicks manually, because native light dismiss would close the menu when a long press
+    // is released.
     const away = (e: Event) => {
       if (!el.contains(e.target as Node)) closeMenu();
     };
     addEventListener('pointerdown', away, true);
     return () => {
       removeEventListener('pointerdown', away, true);
-      if (document.activeElement === document.body) menu.back?.focus({ preventScroll: true }); // Unless what was chosen took it.
+      if (document.activeElement === document.body) menu.back?.focus({ preventScroll: true }); // Unless the chosen action moved focus.
     };
   }, [menu]);
   if (!menu) return null;

@@ -1,5 +1,5 @@
-// What waits for the person's decision. It stands in the header of a list, so that nothing in the
-// list moves when a request arrives.
+// The button that opens pending requests. It sits in the list header, so that a new request does not shift
+// the list.
 
 import { formatNumber, t } from '../i18n/index.ts';
 

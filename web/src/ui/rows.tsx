@@ -1,4 +1,4 @@
-// A card with one setting in each row: what it is called, and how it is now.
+// Settings rows, each with a label and a control.
 
 import type { ComponentChildren } from 'preact';
 import { Icon } from './icons.tsx';
@@ -28,7 +28,7 @@ interface SwitchProps extends LabelProps {
   set: (on: boolean) => void;
 }
 
-/** Switch is on or off. Until it is known which, it cannot be changed. */
+/** Switch is a toggle row. It is disabled while `on` is undefined. */
 export const Switch = ({ name, hint, on, set }: SwitchProps) => (
   <li>
     <label>
@@ -52,7 +52,7 @@ interface RadioProps extends LabelProps {
   choose: () => void;
 }
 
-/** Radio is on while all others of its group are off. */
+/** Radio is a radio button row. Rows with the same `group` are mutually exclusive. */
 export const Radio = ({ group, on, choose, ...named }: RadioProps) => (
   <li>
     <label>
@@ -68,7 +68,7 @@ interface SelectProps<V> extends LabelProps {
   set?: (to: V) => void;
 }
 
-/** Select is one of a few values. Without set it only says which. */
+/** Select is a dropdown row. It is read-only if `set` is omitted. */
 export function Select<V extends string | number>({ name, hint, now, among, set }: SelectProps<V>) {
   if (!set)
     return (

@@ -1,4 +1,4 @@
-// A sheet asks for something before the person goes on. One is open at a time; Esc closes it.
+// Sheets are modal dialogs. Only one is open at a time, and Esc closes it.
 
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
@@ -9,23 +9,23 @@ import { Icon } from './icons.tsx';
 
 const opened = signal<ComponentType | undefined>(undefined);
 
-/** modalCount counts the dialogs that stand in front of the page. */
+/** modalCount is the number of open modal dialogs. */
 export const modalCount = signal(0);
 
-/** showModal shows a dialog in front of the page, until the returned function is called. */
+/** showModal opens a modal dialog and returns a function that closes it. */
 export function showModal(dialog: HTMLDialogElement): () => void {
   const closed = () => closeSheet();
   dialog.addEventListener('close', closed);
   dialog.showModal();
   modalCount.value++;
   return () => {
-    dialog.removeEventListener('close', closed); // Its place may be another sheet's by then.
+    dialog.removeEventListener('close', closed); // A late close event must not close the next sheet.
     dialog.close();
     modalCount.value--;
   };
 }
 
-/** openSheet shows what returns a Sheet. */
+/** openSheet shows a component that renders a Sheet, replacing any open sheet. */
 export const openSheet = (what: ComponentType) => {
   opened.value = what;
 };
@@ -33,7 +33,7 @@ export const closeSheet = () => {
   opened.value = undefined;
 };
 
-/** SheetHost shows the one that is open. It stands once in the page. */
+/** SheetHost renders the open sheet. Mount it once per page. */
 export function SheetHost() {
   const What = opened.value;
   return What ? <What /> : null;
@@ -41,7 +41,7 @@ export function SheetHost() {
 
 export function Sheet({ title, children }: { title: string; children: ComponentChildren }) {
   const box = useRef<HTMLDialogElement>(null);
-  const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
+  const typed = useRef(false); // After any input, backdrop clicks no longer close the sheet.
   useLayoutEffect(() => showModal(box.current!), []);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: a click on the backdrop closes the dialog, as Esc does
@@ -67,7 +67,10 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   );
 }
 
-/** confirm asks whether to do what cannot be taken back. If only a link has asked, a key that was meant for another site says no. */
+/**
+ * confirm opens a confirmation sheet. Until the user has interacted with the page, Cancel gets the focus,
+ * so that a keystroke meant for another site cannot confirm.
+ */
 export function confirm(
   question: string,
   explanation: string,

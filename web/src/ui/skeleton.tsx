@@ -1,4 +1,4 @@
-// The shape of people who are still being asked for: only after a moment, and without movement.
+// Static placeholder rows for a loading list. They appear after a short delay to avoid flicker.
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';

@@ -1,81 +1,81 @@
-// English, for the screens with files. The type of the other languages is this one's.
+// English strings for the file screens. They define the type that every translation must match.
 
 import { plural } from '../../i18n/plural.ts';
 
 export const en = {
   // Sending
-  sendPhotos: plural('en', { one: 'Send a photo', other: 'Send # photos' }),
-  sendFiles: plural('en', { one: 'Send a file', other: 'Send # files' }),
-  sendVideo: 'Send a video',
+  sendPhotos: plural('en', { one: 'Send photo', other: 'Send # photos' }),
+  sendFiles: plural('en', { one: 'Send file', other: 'Send # files' }),
+  sendVideo: 'Send video',
   caption: 'Caption',
   addMore: 'Add more',
   remove: (name: string) => `Remove ${name}`,
-  asDocuments: 'As a document',
-  originalHint: 'Keeps all metadata, including the location',
-  once: 'Opens once',
-  onceSays: 'It disappears when it is closed. A screenshot is still possible',
-  notOnce: 'Only a single photo can open once, and not as a document.',
-  onlyAsDocument: 'Cannot be shown in a chat. It will be sent as a document.',
-  tooLarge: (most: string) => `Not sent: a file has at most ${most}.`,
-  empty: 'Not sent: it is empty, or a folder.',
-  tooMany: (most: number) => `You can send ${most} files at a time.`,
-  uploading: 'Upload',
+  asDocuments: 'Send as file',
+  originalHint: 'Original quality, including location data',
+  once: 'View once',
+  onceSays: 'Disappears after viewing. Screenshots are still possible',
+  notOnce: 'View once works only for a single photo that isn’t sent as a file.',
+  onlyAsDocument: 'No preview available. This will be sent as a file.',
+  tooLarge: (most: string) => `Can’t send files larger than ${most}.`,
+  empty: 'Can’t send folders or empty files.',
+  tooMany: (most: number) => `You can send up to ${most} files at a time.`,
+  uploading: 'Uploading',
   partOf: (part: string, whole: string) => `${part} of ${whole}`,
   waits: 'Waiting…',
-  cancelUpload: 'Cancel the upload',
-  lost: 'This device no longer has the file. Choose it again.',
-  refusedUpload: (status: number) => `The server has refused the upload (${status}).`,
+  cancelUpload: 'Cancel upload',
+  lost: 'File not found. Select it again.',
+  refusedUpload: (status: number) => `Upload failed (error ${status}).`,
 
   // Voice
   recording: 'Recording',
-  discardRecording: 'Discard the recording',
-  sendRecording: 'Send the recording',
-  micRefused: 'The microphone is not allowed. Allow it for this page in the settings of the browser.',
-  noMic: 'No microphone was found, or another program is using it.',
+  discardRecording: 'Discard recording',
+  sendRecording: 'Send recording',
+  micRefused: 'Microphone access is blocked. Allow it in your browser settings.',
+  noMic: 'Your microphone is unavailable or in use by another app.',
   play: 'Play',
   pause: 'Pause',
   position: 'Position',
   speed: (times: string) => `Speed: ${times}`,
 
-  // Showing
+  // Viewing
   troubles: {
-    checking: 'Being checked…',
+    checking: 'Under review…',
     deleted: 'This file was deleted',
-    refused: 'This file is not available to you',
-    failed: 'Not loaded. Try again',
-    foreign: 'This cannot be shown here',
-    unplayable: 'This browser cannot play it. Download it instead.',
+    refused: 'You don’t have access to this file',
+    failed: 'Couldn’t load. Try again',
+    foreign: 'Unsupported attachment',
+    unplayable: 'Your browser can’t play this file. Download it instead.',
   },
   download: 'Download',
   opened: 'No longer available',
-  openOnce: 'Open the photo. You can see it only once',
+  openOnce: 'Open view-once photo',
   previous: 'Previous',
   next: 'Next',
   zoomIn: 'Zoom in',
   zoomOut: 'Zoom out',
-  toMessage: 'Go to the message',
+  toMessage: 'Show in chat',
   loading: 'Loading…',
   reconnecting: 'Reconnecting…',
 
-  // The files of a chat
+  // Shared files
   kinds: { media: 'Photos and videos', documents: 'Documents', voice: 'Voice' },
   noneShared: 'Nothing here yet',
-  noneSharedSays: 'What is sent in this chat is collected here.',
-  needsConnection: 'You are offline. The files are shown when the server can be reached.',
+  noneSharedSays: 'Files shared in this chat will appear here.',
+  needsConnection: 'Go online to see files.',
 
-  // The person's own
-  yourFiles: 'Your files on the server',
+  // Storage usage and profile photo
+  yourFiles: 'Your uploads',
   used: (used: string, quota: string) => `${used} of ${quota} used`,
-  usedSays: 'A file is deleted with the last message that carries it.',
-  states: { UPLOADING: 'not complete', READY: '', HELD: 'being checked', REFUSED: 'refused' },
+  usedSays: 'Files are deleted once no message contains them.',
+  states: { UPLOADING: 'incomplete', READY: '', HELD: 'under review', REFUSED: 'rejected' },
   delete: (name: string) => `Delete ${name}`,
   deleteAsk: 'Delete this file?',
   deleteSays: (name: string) =>
-    `Nobody can load “${name}” any more. What others have already loaded or saved may stay with them. Messages that carry it stay, and so does the blurred preview of a picture. This cannot be undone.`,
-  yourPhoto: 'Your photo',
-  movePhoto: 'Drag it, or use the arrow keys, to choose the part that is shown',
+    `“${name}” will no longer be available to anyone. Messages, blurred previews and downloaded copies aren’t deleted. This can’t be undone.`,
+  yourPhoto: 'Crop photo',
+  movePhoto: 'Drag or use the arrow keys to reposition',
   zoom: 'Zoom',
-  noImage: 'This browser cannot read this picture. Choose a JPEG or a PNG.',
+  noImage: 'Couldn’t open this image. Choose a JPEG or PNG.',
 };
 
 export type Strings = typeof en;

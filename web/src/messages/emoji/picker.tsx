@@ -1,5 +1,4 @@
-// All emoji: the ones used last, then by their groups, or what is sought. Arrows go through
-// them, Enter takes one.
+// The emoji picker, with recent emoji, categories, search and keyboard navigation.
 
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
@@ -14,7 +13,7 @@ const files: Record<Language, () => Promise<{ default: string }>> = {
 };
 let known: { language: Language; groups: Emoji[][] } | undefined;
 
-/** prepare loads the names of emoji in the person's language. */
+/** prepare loads the emoji names for the current language. Await it before rendering Picker. */
 export async function prepare() {
   if (known?.language !== language.value)
     known = { language: language.value, groups: parse((await files[language.value]()).default, language.value) };
@@ -22,7 +21,7 @@ export async function prepare() {
 
 const place = 'kith-emoji';
 
-/** mostRecent is two lines of them. */
+/** Keep two rows of recent emoji. */
 const mostRecent = 16;
 
 function recent(): string[] {
@@ -38,11 +37,11 @@ function remember(emoji: string) {
   try {
     localStorage.setItem(place, JSON.stringify(next));
   } catch {
-    /* Then none is first. */
+    /* Storage is blocked, so recent emoji are not saved. */
   }
 }
 
-/** A column is so many emoji wide; the style sheet says so, too. */
+/** Emoji per row. Must match the stylesheet. */
 const columns = 8;
 
 export function Picker({ choose }: { choose: (emoji: string, event: Event) => void }) {
@@ -50,7 +49,7 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
   const { groups } = known!;
   const found = sought.value.trim() ? find(groups, sought.value) : undefined;
   const all = useMemo(() => {
-    // They are many, and stay the same while one is sought.
+    // Memoized, because the full list is large and does not depend on the query.
     const latest = recent();
     const last = groups
       .flat()
@@ -132,14 +131,20 @@ const Group = ({ all, name, place }: { all: Emoji[]; name?: string; place?: numb
   </section>
 );
 
-/** goTo shows a group. Those above it get their height when they are seen, so it is gone to twice. */
+/**
+ * goTo scrolls to a category. It scrolls again on the next frame, because sections get their real height
+ * only once visible.
+ */
 function goTo(event: Event, group: number) {
   const section = (event.currentTarget as HTMLElement).closest('.emoji')!.querySelector(`[data-group="${group}"]`);
   section?.scrollIntoView();
   requestAnimationFrame(() => section?.scrollIntoView());
 }
 
-/** walk goes through the emoji by the arrow keys, and from the first line back to the search. */
+/**
+ * walk moves focus through the grid with the arrow keys. Moving up from the first row focuses the search
+ * field.
+ */
 function walk(event: KeyboardEvent) {
   const box = event.currentTarget as HTMLElement;
   const all = [...box.querySelectorAll<HTMLElement>('section button')];

@@ -1,12 +1,12 @@
 import { plural } from '../../i18n/plural.ts';
 
 export const en = {
-  filters: 'Which messages',
+  filters: 'Search filters',
   filter: {
-    within: { name: 'Where', any: 'Everywhere' },
-    from: { name: 'From', any: 'Anybody' },
-    kind: { name: 'Kind', any: 'Any kind' },
-    when: { name: 'When', any: 'Any time' },
+    within: { name: 'Chat', any: 'All chats' },
+    from: { name: 'From', any: 'Anyone' },
+    kind: { name: 'Type', any: 'Any type' },
+    when: { name: 'Date', any: 'Any time' },
   },
   kinds: {
     IMAGE: 'Photos',
@@ -20,23 +20,23 @@ export const en = {
 
   places: 'Groups, channels and tribes',
   found: plural('en', { one: '# result', other: '# results' }),
-  forgiven: 'No message has exactly these words. These have similar ones.',
+  forgiven: 'No exact matches. Showing similar results.',
   comment: 'Comment',
-  olderComments: 'Comments on older posts were left out. To find them, search the posts of their tribe or page.',
+  olderComments: 'Comments on older posts aren’t included. Search within a tribe or page to find them.',
   unindexed: plural('en', {
-    one: 'About # message cannot be searched yet.',
-    other: 'About # messages cannot be searched yet.',
+    one: 'About # message isn’t searchable yet.',
+    other: 'About # messages aren’t searchable yet.',
   }),
-  offline: 'Without a connection, only the names of your chats are searched.',
-  failed: 'The search has failed.',
-  tryOther: 'Try other words, or fewer filters.',
-  inOneChat: 'What are you looking for?',
-  inOneChatSays: 'Write a word, or choose an author or a kind. Words in "quotation marks" are found exactly so.',
+  offline: 'You can only search chat names while offline.',
+  failed: 'Search failed.',
+  tryOther: 'Try different keywords or fewer filters.',
+  inOneChat: 'Search messages',
+  inOneChatSays: 'Enter a keyword, or filter by sender or type. Use "quotes" for an exact match.',
 
-  often: 'You often write to',
-  forget: (name: string) => `Do not suggest ${name}`,
-  suggest: 'Suggest people you often write to',
-  suggestSays: 'Only you see them. If you turn this off, the list is deleted.',
+  often: 'Frequent contacts',
+  forget: (name: string) => `Don’t suggest ${name}`,
+  suggest: 'Suggest frequent contacts',
+  suggestSays: 'Only you can see this list. Turning this off deletes it.',
 };
 
 export type Strings = typeof en;
