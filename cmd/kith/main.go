@@ -1,4 +1,4 @@
-// Command kith is the server and its tools in one binary.
+// Command kith runs the Kith server and its administration tools.
 package main
 
 import "kith"

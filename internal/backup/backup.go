@@ -1,7 +1,7 @@
-// Package backup stores, lists and expires backups, in a folder or an S3 bucket.
+// Package backup stores, lists and expires backups in a directory or an S3 bucket.
 //
-// A backup is a checkpoint of the store, the uploaded files, the fingerprints of the keys, and a
-// manifest. Package server creates backups, and package cli restores them.
+// A backup consists of a store checkpoint, the uploaded files, the key fingerprints and a manifest.
+// Package server creates backups, and package cli restores them.
 package backup
 
 import (
@@ -18,32 +18,32 @@ import (
 )
 
 const (
-	// NameLayout formats the default name of a backup from its time in UTC.
+	// NameLayout is the time layout of default backup names, which use UTC.
 	NameLayout = "2006-01-02-150405"
-	// UnfinishedSuffix marks the folder of a backup that is being written or deleted.
+	// UnfinishedSuffix marks a backup directory that is being written or deleted.
 	UnfinishedSuffix = ".unfinished"
 	// S3Prefix precedes the name of a backup in the bucket, in Info.Location and on the command line.
 	S3Prefix = "s3:"
 
-	// manifestFile is in a subfolder, because a restore copies all top-level files into the store.
+	// manifestFile is in a subdirectory because a restore copies all top-level files into the store.
 	manifestFile = "meta/backup.json"
 )
 
-// Info describes a backup. Its JSON is the manifest.
+// Info describes a backup. Its JSON encoding is the backup's manifest.
 type Info struct {
 	Name   string    `json:"name"`
-	At     time.Time `json:"at"`      // when the backup began
-	Store  string    `json:"store"`   // identifies a store, its cluster and its restored copies
-	Named  bool      `json:"named"`   // the operator chose the name, so it never expires
-	Parts  int64     `json:"parts"`   // files in the backup's folder, except the manifest
-	Bytes  int64     `json:"bytes"`   // their total size
+	At     time.Time `json:"at"`      // start time
+	Store  string    `json:"store"`   // store ID, shared by cluster nodes and restored copies
+	Named  bool      `json:"named"`   // named by the operator; named backups never expire
+	Parts  int64     `json:"parts"`   // number of files, excluding the manifest
+	Bytes  int64     `json:"bytes"`   // total size, excluding the manifest
 	TookMs int64     `json:"took_ms"` // includes the upload
 
 	Damaged   bool  `json:"damaged,omitempty"`     // the store was damaged, or the manifest is unreadable
 	LostFiles int64 `json:"lost_files,omitempty"`  // uploaded files that were missing or damaged
 	FilesInS3 bool  `json:"files_in_s3,omitempty"` // uploaded files are in files.s3, and not in the backup
 
-	UploadID string `json:"upload_id,omitempty"` // its folder in the bucket
+	UploadID string `json:"upload_id,omitempty"` // the backup's directory in the bucket
 	Location string `json:"location,omitempty"`  // a path, or S3Prefix and the name; not stored
 }
 
@@ -69,7 +69,7 @@ func (b *Info) WriteManifest(dir string) error {
 	return keyfile.Replace(filepath.Join(dir, manifestFile), text)
 }
 
-// ReadManifest describes the backup in dir.
+// ReadManifest reads the manifest of the backup in dir.
 func ReadManifest(dir string) (b Info, err error) {
 	text, err := keyfile.Read(filepath.Join(dir, manifestFile))
 	if err == nil {
@@ -78,7 +78,7 @@ func ReadManifest(dir string) (b Info, err error) {
 	return b, err
 }
 
-// RequireSpace returns an error unless the disk of dir has that many bytes free.
+// RequireSpace returns an error if the file system containing dir has fewer than bytes available.
 func RequireSpace(dir string, bytes int64) error {
 	usage, err := vfs.Default.GetDiskUsage(dir)
 	if err == nil && usage.AvailBytes < uint64(bytes) {

@@ -22,10 +22,10 @@ import (
 	"kith/storage/objects"
 )
 
-// The layout of the bucket, below its prefix.
+// Key prefixes in the bucket, relative to the configured prefix.
 const (
 	manifestsDir = "kith-manifests/" // NAME.json
-	dataDir      = "kith-data/"      // UPLOAD-ID/ has a copy of a backup's folder
+	dataDir      = "kith-data/"      // UPLOAD-ID/ mirrors a backup directory
 	erasuresDir  = "kith-erased/"    // see SyncErasures
 )
 
@@ -36,17 +36,17 @@ const (
 	MaxDescriptors = 2 * maxTransfers
 	// uploadTimeout limits the upload of one backup.
 	uploadTimeout = 24 * time.Hour
-	// abandonedAfter is the age at which data without a manifest cannot belong to a running upload.
+	// abandonedAfter is the age at which an upload without a manifest is considered abandoned.
 	abandonedAfter = 2 * uploadTimeout
-	// maxReadBytes limits a manifest or an erasure list. 256 MiB holds three million erasures.
+	// maxReadBytes limits the size of a manifest or erasure list. 256 MiB holds 3 million erasures.
 	maxReadBytes = 256 << 20
 )
 
 // ErrIncomplete means that objects of a finished backup have disappeared from the bucket.
 var ErrIncomplete = errors.New("the backup is incomplete")
 
-// Bucket stores backups in S3. A backup exists only while its manifest does, which is uploaded last
-// and deleted first. Each upload has its own folder, so servers cannot mix their data.
+// Bucket stores backups in S3. The manifest marks a backup as complete, so it is uploaded last and deleted
+// first. Each upload uses a unique directory, so servers can share a bucket safely.
 type Bucket struct {
 	s3      *objects.Bucket
 	address string
@@ -71,7 +71,7 @@ func (s *Bucket) Upload(ctx context.Context, dir string, b Info) error {
 	began := time.Now()
 	b.UploadID = b.At.UTC().Format(NameLayout) + "_" + rand.Text()
 	if err := s.uploadData(ctx, dir, b.UploadID); err != nil {
-		_ = s.deleteData(ctx, b.UploadID) // DeleteAbandoned tries again.
+		_ = s.deleteData(ctx, b.UploadID) // DeleteAbandoned retries the cleanup.
 		return err
 	}
 	b.TookMs += time.Since(began).Milliseconds()
@@ -82,8 +82,8 @@ func (s *Bucket) Upload(ctx context.Context, dir string, b Info) error {
 	return s.s3.Put(ctx, manifestKey(b.Name), manifest)
 }
 
-// Download copies the named backup and the current erasure list into dir, an empty folder.
-// If objects are missing, it downloads the others and returns ErrIncomplete.
+// Download copies the named backup and the current erasure list into dir, which must be empty. If some
+// objects are missing, it downloads the rest and returns ErrIncomplete.
 func (s *Bucket) Download(ctx context.Context, name, dir string) (backupDir string, err error) {
 	b, err := s.readManifest(ctx, name)
 	switch {
@@ -98,14 +98,14 @@ func (s *Bucket) Download(ctx context.Context, name, dir string) (backupDir stri
 		return "", err
 	}
 	backupDir = filepath.Join(dir, "backup")
-	if !b.FilesInS3 { // S3 does not keep empty folders.
+	if !b.FilesInS3 { // S3 does not preserve empty directories.
 		if err := os.MkdirAll(filepath.Join(backupDir, datadir.Files, datadir.Objects), 0o700); err != nil {
 			return "", err
 		}
 	}
 	count, err := s.eachObject(ctx, b.UploadID, func(ctx context.Context, key, file string) error {
 		if !filepath.IsLocal(file) {
-			return fmt.Errorf("the backup has the invalid path %q", file)
+			return fmt.Errorf("the backup contains an invalid path: %q", file)
 		}
 		return s.downloadFile(ctx, key, filepath.Join(backupDir, file))
 	})
@@ -122,7 +122,7 @@ func (s *Bucket) Download(ctx context.Context, name, dir string) (backupDir stri
 func (s *Bucket) DeleteAbandoned(ctx context.Context, now time.Time) error {
 	all, err := s.list(ctx)
 	isUsed := func(id string) bool { return slices.ContainsFunc(all, func(b Info) bool { return b.UploadID == id }) }
-	if err != nil || isUsed("") { // A damaged manifest could own any folder.
+	if err != nil || isUsed("") { // Any directory could belong to a damaged manifest.
 		return err
 	}
 	return s.s3.List(ctx, dataDir, false, func(folder string) error {
@@ -169,7 +169,7 @@ func (s *Bucket) list(ctx context.Context) (all []Info, err error) {
 		b, err := s.readManifest(ctx, strings.TrimSuffix(key, ".json"))
 		if err == nil {
 			all = append(all, b)
-		} else if errors.Is(err, objects.ErrNotFound) { // It was just deleted.
+		} else if errors.Is(err, objects.ErrNotFound) { // The backup was deleted during the listing.
 			return nil
 		}
 		return err

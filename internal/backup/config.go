@@ -11,20 +11,20 @@ import (
 	"kith/storage/objects"
 )
 
-// Config is the section [backup] of the configuration.
+// Config is the [backup] section of the configuration.
 type Config struct {
 	// Schedule is a cron expression in UTC, such as "0 3 * * *", "@daily" or "@every 6h". For another
 	// time zone, write "CRON_TZ=Europe/Berlin 0 3 * * *". Default: no scheduled backups.
 	Schedule string `toml:"schedule"`
-	// Dir is the folder for backups. Put it on another disk than the data. If backups go to a
-	// bucket, it holds them only during the upload. Default: backups in data_dir.
+	// Dir is the backup directory, which should be on a different disk from the data. With S3, it is only
+	// used to stage uploads. Default: <data_dir>/backups.
 	Dir string `toml:"dir"`
 	// Keep is the number of backups to retain. Named backups are neither counted nor deleted. Default 7.
 	Keep int `toml:"keep"`
 	// MaxAge is the age at which a backup is deleted, which limits how long erased data survives.
 	// Named backups and the newest good backup are exempt. Default 30d.
 	MaxAge time.Duration `toml:"max_age"`
-	// S3 is a bucket that stores the backups instead of the folder.
+	// S3 configures a bucket to store backups in, instead of the backup directory.
 	S3 objects.S3Config `toml:"s3"`
 }
 
@@ -38,7 +38,7 @@ func DefaultConfig() Config { return Config{Keep: 7, MaxAge: 30 * 24 * time.Hour
 func (c Config) Validate() error {
 	_, err := c.ParseSchedule()
 	if err != nil {
-		err = fmt.Errorf(`schedule is %q: %w; write a cron expression such as "0 3 * * *", "@daily" or "@every 6h"`, c.Schedule, err)
+		err = fmt.Errorf(`schedule is %q: %w; use a cron expression such as "0 3 * * *", "@daily" or "@every 6h"`, c.Schedule, err)
 	}
 	if c.Keep < 1 || c.Keep > maxKeep {
 		err = errors.Join(err, fmt.Errorf("keep is %d; it must be from 1 to %d", c.Keep, maxKeep))

@@ -11,14 +11,14 @@ import (
 	"kith/storage/objects"
 )
 
-// maxListAttempts limits how often reading the erasure list restarts because another server replaced it.
+// maxListAttempts limits retries when another server replaces the erasure list during a read.
 const maxListAttempts = 5
 
-// SyncErasures adds entries to the bucket's erasure list, and returns the whole list.
+// SyncErasures adds entries to the bucket's erasure list and returns the whole list.
 //
-// The list is the union of all objects in its folder. A writer stores the union under its hash, and
-// then deletes only the objects that it has read. So concurrent writers lose no entries, even where
-// S3 has no conditional writes.
+// The list is the union of all objects under erasuresDir. A writer stores the union in an object named by
+// its hash, then deletes only the objects that it read. Concurrent writers therefore never lose entries,
+// even on S3 services without conditional writes.
 func (s *Bucket) SyncErasures(ctx context.Context, entries []datadir.Erasure) ([]datadir.Erasure, error) {
 	all, keys, err := s.readErasures(ctx)
 	if err != nil {

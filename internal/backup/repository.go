@@ -13,14 +13,14 @@ import (
 	"kith/storage/keyfile"
 )
 
-// Repository is the backup folder together with the bucket, if one is configured. Several servers
-// may share either.
+// Repository holds backups in a directory and, optionally, an S3 bucket. Several servers may share the
+// directory or the bucket.
 type Repository struct {
-	Dir    string  // absolute
+	Dir    string  // absolute path
 	Bucket *Bucket // nil without backup.s3
 }
 
-// Destination returns the folder or the s3:// address where new backups go.
+// Destination returns the directory or s3:// URL that new backups are written to.
 func (r Repository) Destination() string {
 	if r.Bucket != nil {
 		return r.Bucket.address
@@ -28,8 +28,8 @@ func (r Repository) Destination() string {
 	return r.Dir
 }
 
-// List returns the finished backups in the folder and the bucket, newest first.
-// With an error, it returns the backups that it could find.
+// List returns the finished backups in the directory and the bucket, newest first. It may return partial
+// results along with an error.
 func (r Repository) List(ctx context.Context) ([]Info, error) {
 	all, err := r.listFolder()
 	if r.Bucket != nil {
@@ -59,7 +59,7 @@ func (r Repository) listFolder() ([]Info, error) {
 	}
 	for _, e := range entries {
 		dir := filepath.Join(r.Dir, e.Name())
-		isStore, _ := storage.IsStore(dir) // An unreadable folder is not a usable backup.
+		isStore, _ := storage.IsStore(dir) // An unreadable directory is not a usable backup.
 		folder, err := e.Info()
 		if err != nil || !isStore || !e.IsDir() || strings.HasSuffix(dir, UnfinishedSuffix) {
 			continue
@@ -73,7 +73,7 @@ func (r Repository) listFolder() ([]Info, error) {
 	return all, err
 }
 
-// foundAs sets the actual name and location. A renamed backup counts as named.
+// foundAs returns b with the name and location where it was found. A renamed backup becomes Named.
 func (b Info) foundAs(name, location string) Info {
 	b.Named, b.Name, b.Location = b.Named || b.Name != name, name, location
 	return b

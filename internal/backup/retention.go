@@ -2,8 +2,8 @@ package backup
 
 import "time"
 
-// maxClockSkew is how far in the future a backup may be dated. A later one was made under a wrong
-// clock, and must neither delay the schedule nor displace other backups.
+// maxClockSkew is how far in the future a backup's timestamp may be. Scheduling and retention ignore
+// backups beyond it, because those were created while the clock was wrong.
 const maxClockSkew = 5 * time.Minute
 
 // LastSuccess returns the time of a store's newest undamaged backup, or the zero time.
@@ -17,11 +17,11 @@ func LastSuccess(all []Info, store string, now time.Time) time.Time {
 	return time.Time{}
 }
 
-// Expired returns the backups of a store that exceed Keep or MaxAge. all must be sorted newest first.
+// Expired returns a store's backups that exceed Keep or MaxAge. all must be sorted newest first.
 //
-// It spares named backups, the newest undamaged backup, and the newest one that lacks no files.
-// onPeer is the time of the newest backup that only another node has, or zero. That backup counts
-// as good, so that the last backup of a former leader expires too.
+// It always keeps named backups, the newest undamaged backup, and the newest backup with no lost files.
+// onPeer is the time of the newest backup held only by another node, or zero. That backup is assumed to be
+// good, so that a former leader's last backup eventually expires.
 func (c Config) Expired(all []Info, store string, now, onPeer time.Time) (expired []Info) {
 	kept, haveUndamaged, haveComplete := 0, false, false
 	for _, b := range all {

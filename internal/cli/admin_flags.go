@@ -22,11 +22,11 @@ import (
 	"kith/storage"
 )
 
-// AdminFlags select the server for the operator's commands.
+// AdminFlags select the server that an operator command connects to.
 type AdminFlags struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its internal address and its data folder. Default: $$KITH_CONFIG, or none."`
-	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server (data_dir). A server with another one refuses the command."`
-	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the internal address and data directory. Default: $$KITH_CONFIG."`
+	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir). The command fails if the server uses a different directory."`
+	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 	Addr    string   `placeholder:"HOST:PORT" help:"Internal address of the server (listen.internal; default: 127.0.0.1:8002)."`
 }
 
@@ -40,15 +40,15 @@ func (f *AdminFlags) call(ctx context.Context, verb, path string, body, answer a
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, httpapi.MaxAdminBytes))
 	if err != nil {
-		return fmt.Errorf("read the server's answer: %w", err)
+		return fmt.Errorf("read the server's response: %w", err)
 	}
 	if err := json.Unmarshal(text, answer); err != nil {
-		return fmt.Errorf("read the server's answer: %w", err)
+		return fmt.Errorf("read the server's response: %w", err)
 	}
 	return nil
 }
 
-// send sends a request to the internal listener, and returns the response if it is no refusal.
+// send sends a request to the internal listener. It converts any status other than 200 to an error.
 func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*http.Response, error) {
 	address, err := f.address()
 	if err != nil {
@@ -60,7 +60,7 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	}
 	r, err := http.NewRequestWithContext(ctx, verb, "http://"+address+path, bytes.NewReader(text))
 	if err != nil {
-		return nil, usage(fmt.Sprintf("--addr %s is invalid; an example is 127.0.0.1:8002", f.Addr))
+		return nil, usage(fmt.Sprintf("invalid --addr %s; use HOST:PORT, such as 127.0.0.1:8002", f.Addr))
 	}
 	r.Header.Set("Content-Type", "application/json")
 	dataDir, err := f.namedDataDir()
@@ -77,7 +77,7 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 	}
 	text, err = io.ReadAll(io.LimitReader(resp.Body, httpapi.MaxAdminBytes))
 	if err = errors.Join(err, resp.Body.Close()); err != nil {
-		return nil, fmt.Errorf("read the server's answer: %w", err)
+		return nil, fmt.Errorf("read the server's response: %w", err)
 	}
 	if resp.StatusCode == http.StatusMisdirectedRequest {
 		return nil, fmt.Errorf("%w: %w", errWrongServer, refusal(client.Problem(resp, text)))
@@ -87,12 +87,13 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 
 var errWrongServer = errors.New("wrong server")
 
-// serverCheckTimeout limits refuseWrongServer's request to a server on this machine.
+// serverCheckTimeout is the timeout for refuseWrongServer's local request.
 const serverCheckTimeout = 10 * time.Second
 
-// refuseWrongServer returns an error if the configured server uses another data folder than the
-// named one. Commands that connect as a user need it, because a restored copy shares its keys with
-// the original. Other failures are ignored: these commands work without the internal listener.
+// refuseWrongServer returns an error if the running server uses a different data directory than the
+// operator specified. Commands that connect as a user need this check because a restored copy accepts the
+// same tokens as the original. Other failures are ignored, since those commands do not require the
+// internal listener.
 func (f *AdminFlags) refuseWrongServer() error {
 	ctx, cancel := context.WithTimeout(context.Background(), serverCheckTimeout)
 	defer cancel()
@@ -108,16 +109,16 @@ func (f *AdminFlags) configFlags() config.Flags {
 	return config.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}
 }
 
-// namedDataDir returns the absolute path of the data folder that the operator named, or "".
-// A configuration file without data_dir names the default folder, if that has a store.
-// The default alone is not trusted: any user who can write to the working directory could own it.
+// namedDataDir returns the absolute path of the data directory that the operator specified, or "". A
+// configuration file without data_dir implies the default directory, if it contains a store. Otherwise the
+// default is not trusted, because anyone with write access to the working directory could have created it.
 func (f *AdminFlags) namedDataDir() (string, error) {
 	cfg, err := f.cfg()
 	if err != nil {
 		return "", err
 	}
 	hasFile := f.File != "" || os.Getenv(config.EnvPrefix+"CONFIG") != ""
-	hasStore, _ := storage.IsStore(filepath.Join(cfg.DataDir, datadir.Store)) // An unreadable folder is not the caller's.
+	hasStore, _ := storage.IsStore(filepath.Join(cfg.DataDir, datadir.Store)) // An unreadable directory belongs to another user.
 	if hasFile && hasStore || config.IsSet("data_dir", f.configFlags(), os.Environ()) {
 		return filepath.Abs(cfg.DataDir)
 	}
@@ -136,7 +137,7 @@ func (f *AdminFlags) address() (string, error) {
 	}
 	if host, port, err := net.SplitHostPort(address); err == nil {
 		if ip := net.ParseIP(host); host == "" || host == "localhost" || ip.IsUnspecified() {
-			address = net.JoinHostPort("127.0.0.1", port) // It listens on all addresses of this machine.
+			address = net.JoinHostPort("127.0.0.1", port) // Reach a wildcard listener through loopback.
 		}
 	}
 	return address, nil

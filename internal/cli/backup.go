@@ -25,39 +25,41 @@ import (
 
 // BackupsCmd groups the backup commands.
 type BackupsCmd struct {
-	Create BackupCmd       `cmd:"" default:"withargs" help:"Back up a running server. This is the default."`
-	List   BackupListCmd   `cmd:"" help:"List the backups in the folder and in S3. Needs no running server."`
-	Delete BackupDeleteCmd `cmd:"" help:"Delete a backup. Needs no running server."`
+	Create BackupCmd       `cmd:"" default:"withargs" help:"Back up a running server (default)."`
+	List   BackupListCmd   `cmd:"" help:"List local and S3 backups. Works without a running server."`
+	Delete BackupDeleteCmd `cmd:"" help:"Delete a backup. Works without a running server."`
 }
 
-// Help is what `kith backup --help` says below its first line.
+// Help returns the detailed help for `kith backup`.
 func (BackupsCmd) Help() string { return BackupCmd{}.Help() }
 
-// BackupCmd makes a running server back up its store and files.
+// BackupCmd backs up the store and uploaded files of a running server.
 type BackupCmd struct {
 	AdminFlags
 
-	Name string `arg:"" optional:"" help:"Name of the backup. A named backup never expires. Default: the time in UTC."`
+	Name string `arg:"" optional:"" help:"Backup name. Named backups never expire. Default: the current UTC time."`
 	JSON bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith backup create --help` says below its first line.
+// Help returns the detailed help for `kith backup create`.
 func (BackupCmd) Help() string {
 	return `Examples:
 
-  kith backup                   expires according to backup.keep and backup.max_age
-  kith backup before-upgrade    stays until you delete it
+  kith backup                   # expires according to backup.keep and backup.max_age
+  kith backup before-upgrade    # stays until you delete it
   kith backup list
 
-The server keeps running, and writes the backup to backup.s3 or backup.dir. For regular backups, set backup.schedule.
-A backup contains every acknowledged write and the uploaded files, unless those are in files.s3.
-Save the keys (<data_dir>/keys) and the configuration separately.`
+The server stays online and writes the backup to backup.s3 or backup.dir. To back up automatically, set
+backup.schedule.
+
+A backup contains every acknowledged write and all uploaded files, except files stored in files.s3. Back up
+the keys (<data_dir>/keys) and the configuration separately.`
 }
 
-// Run backs up.
+// Run implements `kith backup create`.
 func (c *BackupCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *BackupCmd) Execute(out io.Writer) error {
 	var done httpapi.BackupResult
 	if err := c.call(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {
@@ -73,11 +75,11 @@ func (c *BackupCmd) Execute(out io.Writer) error {
 // backupFilesText describes the uploaded files in a backup.
 func backupFilesText(f httpapi.BackupFiles) string {
 	if f.InS3 {
-		return "It has no uploaded files, because they are in S3 (files.s3). Back up that bucket separately.\n"
+		return "Uploaded files are not included because they are stored in S3 (files.s3). Back up that bucket separately.\n"
 	}
 	text := fmt.Sprintf("It contains %s (%s).\n", uploadedFiles(f.Objects), humanize.IBytes(uint64(f.Bytes)))
 	if f.Lost > 0 {
-		text += fmt.Sprintf("The server has lost %d more: keep your older backups, and run kith files check --read.\n", f.Lost)
+		text += fmt.Sprintf("Missing or damaged files: %d. Keep your older backups and run kith files check --read.\n", f.Lost)
 	}
 	return text
 }
@@ -91,11 +93,11 @@ func plural[N int | int64 | uint64](n N, noun string) string { return english.Pl
 type BackupListCmd struct {
 	StoreFlags
 
-	DataDir string `name:"data-dir" placeholder:"DIR" help:"Data folder of the server, if it contains the backups (data_dir)."`
+	DataDir string `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir), if backups are stored there."`
 	JSON    bool   `name:"json" help:"Print the list as one line of JSON."`
 }
 
-// Help is what `kith backup list --help` says below its first line.
+// Help returns the detailed help for `kith backup list`.
 func (BackupListCmd) Help() string {
 	return `Examples:
 
@@ -104,10 +106,10 @@ func (BackupListCmd) Help() string {
 Pass the first column to kith verify or kith restore. STORE distinguishes servers that share a destination.`
 }
 
-// Run lists.
+// Run implements `kith backup list`.
 func (c *BackupListCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *BackupListCmd) Execute(out io.Writer) error {
 	repo, err := c.backups(c.DataDir)
 	if err != nil {
@@ -120,7 +122,7 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 	case c.JSON:
 		return printJSON(out, all)
 	case len(all) == 0:
-		_, err = fmt.Fprintln(out, "there are no backups in", repo.Destination())
+		_, err = fmt.Fprintln(out, "no backups in", repo.Destination())
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -131,7 +133,7 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 		case b.Damaged:
 			note = "damaged"
 		case b.LostFiles > 0:
-			note = "lacks " + uploadedFiles(b.LostFiles)
+			note = "missing " + uploadedFiles(b.LostFiles)
 		case b.Named:
 			note = "never expires"
 		}
@@ -144,21 +146,21 @@ func (c *BackupListCmd) Execute(out io.Writer) error {
 type BackupDeleteCmd struct {
 	StoreFlags
 
-	DataDir string `name:"data-dir" placeholder:"DIR" help:"Data folder of the server, if it contains the backups (data_dir)."`
-	Name    string `arg:"" help:"Name of the backup, or its first column in kith backup list."`
+	DataDir string `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir), if backups are stored there."`
+	Name    string `arg:"" help:"Backup name, or the location shown by kith backup list."`
 }
 
-// Help is what `kith backup delete --help` says below its first line.
+// Help returns the detailed help for `kith backup delete`.
 func (BackupDeleteCmd) Help() string {
 	return `Examples:
 
   kith backup delete before-upgrade --config kith.toml`
 }
 
-// Run deletes.
+// Run implements `kith backup delete`.
 func (c *BackupDeleteCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *BackupDeleteCmd) Execute(out io.Writer) error {
 	repo, err := c.backups(c.DataDir)
 	if err != nil {
@@ -187,8 +189,8 @@ func (f StoreFlags) backups(dataDir string) (backup.Repository, error) {
 	return cfg.Backups()
 }
 
-// withDownload downloads the backup at location, which is "s3:NAME", calls use with its folder, and
-// deletes it again. It replaces the folder scratch. With partial set, it accepts an incomplete backup.
+// withDownload downloads the backup at location ("s3:NAME") into scratch and calls use with the backup's
+// directory. It deletes scratch before and after. If partial is set, it accepts an incomplete backup.
 func (f StoreFlags) withDownload(location, scratch string, partial bool, use func(dir string) error) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	repo, err := f.backups("")
@@ -197,7 +199,7 @@ func (f StoreFlags) withDownload(location, scratch string, partial bool, use fun
 	}
 	name := strings.TrimPrefix(location, backup.S3Prefix)
 	if repo.Bucket == nil || strings.Contains(name, "/") {
-		return usage("to use a backup in S3, write s3:NAME, and pass --config with a file that has the section [backup.s3]")
+		return usage("to use an S3 backup, specify s3:NAME and a --config file with a [backup.s3] section")
 	}
 	if err := errors.Join(os.RemoveAll(scratch), keyfile.MakeFolder(scratch)); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"kith/internal/service/signin"
 )
 
-// people are for trying out a new server.
+// people are the demo users for trying out a new server.
 var people = []string{"ann", "bob", "cat"}
 
 // banner holds the addresses that a node prints when it is ready.
@@ -26,11 +26,11 @@ type banner struct {
 	HTTP      string `json:"http"`
 	Internal  string `json:"internal"`
 
-	operator string // the socket
+	operator string // path of the operator socket
 }
 
-// printBanner announces that the node is ready. It prints sign-in links only on the terminal of a server that is not
-// public. Otherwise it prints the listeners, and the command that makes a link.
+// printBanner announces that the node is ready. It prints sign-in links only if out is a terminal and the
+// server is not public. Otherwise it prints the listener addresses and the command that creates a link.
 func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	w := banner{
 		WebSocket: n.WebSocketURL(),
@@ -53,9 +53,10 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 		return w.print(out, tenantSummary(n)+hints)
 	}
 	if n.Config.Mailbox != nil && n.Config.HasAccounts(demoTenant(n, out)) {
-		links += "\nOr sign up at " + n.SignInURL() + " with any address; its code appears here.\n"
+		links += "\nOr sign up at " + n.SignInURL() + " with any email address. The code will appear here.\n"
 	}
-	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n%s\n%sCtrl-C stops it.\n",
+	_, err := fmt.Fprintf(out, "\nKith is ready. Open each link in its own browser tab to sign in as that user:\n\n%s\n%s\n"+
+		"%sPress Ctrl-C to stop.\n",
 		links, tenantSummary(n), c.suggestions(n.Config, demoTenant(n, out)))
 	return err
 }
@@ -68,7 +69,7 @@ func tenantSummary(n *server.Node) string {
 		fmt.Fprintf(&lines, "Tenant %s, profile %s: %s\n", name, n.Config.Tenants[name].Profile, n.PublicURL(name))
 	}
 	if n.Config.Docs {
-		fmt.Fprintf(&lines, "The API and a guide to your first app: %s/docs\n", n.PublicURL(names[0]))
+		fmt.Fprintf(&lines, "API reference and tutorial: %s/docs\n", n.PublicURL(names[0]))
 	}
 	return lines.String()
 }
@@ -79,7 +80,7 @@ func (c *ServeCmd) signInHint(cfg config.Config) string {
 	if tenant == "" || !cfg.Web {
 		return ""
 	}
-	return "Sign-in links are not printed here. To get one: kith token ann --link" + c.tokenFlags(cfg, tenant) + "\n"
+	return "To get a sign-in link, run: kith token ann --link" + c.tokenFlags(cfg, tenant) + "\n"
 }
 
 func codesHint(baseURL string) string { return "Sign-up codes: " + baseURL + signin.MailboxPath + "\n" }
@@ -88,12 +89,13 @@ func codesHint(baseURL string) string { return "Sign-up codes: " + baseURL + sig
 func (c *ServeCmd) suggestions(cfg config.Config, tenant string) string {
 	flags := c.tokenFlags(cfg, tenant)
 	if cfg.ClockSpeed > 1 { // The tokens of `kith examples` would expire too soon.
-		return "More people: kith token NAME --link" + flags + "\nThat works until the server's clock is ahead by the --ttl.\n"
+		return "More users:    kith token NAME --link" + flags + "\nNew links work until the server's clock is more than --ttl " +
+			"ahead of real time.\n"
 	}
-	return "More people: kith token NAME --link" + flags + "\nPrograms: kith examples" + flags + "\n"
+	return "More users:    kith token NAME --link" + flags + "\nAPI examples:  kith examples" + flags + "\n"
 }
 
-// tokenFlags returns the flags with which `kith token` issues a token for this node.
+// tokenFlags returns the flags that `kith token` needs to issue a token for this node.
 func (c *ServeCmd) tokenFlags(cfg config.Config, tenant string) string {
 	flags := ""
 	add := func(flag, prefix, value string) {
@@ -120,7 +122,7 @@ func (c *ServeCmd) tokenFlags(cfg config.Config, tenant string) string {
 
 var plainWord = regexp.MustCompile(`^[\w./:=,@+-]+$`)
 
-// shellQuote returns text in a form that a shell takes as one word.
+// shellQuote quotes text, if necessary, as a single shell word.
 func shellQuote(text string) string {
 	if plainWord.MatchString(text) {
 		return text
@@ -131,7 +133,7 @@ func shellQuote(text string) string {
 func (b *banner) print(out io.Writer, footer string) error {
 	tcp := b.TCP
 	if tcp == "" {
-		tcp = "closed; --listen-tcp opens it"
+		tcp = "disabled (enable with --listen-tcp)"
 	}
 	_, err := fmt.Fprintf(out, `
 Kith is ready (version %s).

@@ -20,36 +20,36 @@ import (
 	"kith/internal/server"
 )
 
-// CallCmd calls a method of a running server, or lists them.
+// CallCmd calls an API method on a running server, or lists the available methods.
 type CallCmd struct {
 	ClientFlags
 
-	Method  string        `arg:"" optional:"" predictor:"method" help:"Method, for example Messages.Send. A service and a dot (Messages.) lists its methods; nothing lists all."`
-	Request string        `arg:"" optional:"" help:"Request in JSON; - reads it from standard input. Default: {}."`
+	Method  string        `arg:"" optional:"" predictor:"method" help:"Method to call, such as Messages.Send. Omit it to list all methods, or pass a service name and a dot (Messages.) to list that service's methods."`
+	Request string        `arg:"" optional:"" help:"JSON request, or - to read from standard input. Default: {}."`
 	Timeout time.Duration `default:"30s" help:"How long to wait for the response."`
-	JSON    bool          `name:"json" help:"Print the reply, or the list, as one line of JSON."`
+	JSON    bool          `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith call --help` says below its first line.
+// Help returns the detailed help for `kith call`.
 func (CallCmd) Help() string {
 	return `Examples:
 
-  kith call                                             every method
-  kith call Messages.                                   those of messages, with their fields
+  kith call              # list all methods
+  kith call Messages.    # list the Messages methods and their fields
   kith call Dialogs.List --as ann
   kith call Directs.Open '{"user_id":"bob"}' --as ann
   kith call Messages.Send '{"conversation_id":7,"content":{"text":{"text":"hi"}}}' --as ann
   kith call Devices.SignOut '{"device_id":"laptop"}' --as ann
-  kith call Messages.History - --json < request.json    with the token of KITH_TOKEN
+  kith call Messages.History - --json < request.json    # uses KITH_TOKEN
 
-If the request of a command has no request_id, one is added. The exit code is 4 if the server refused the
-request, 2 if the command line is invalid, and 1 if the result is not known.`
+If the method changes data and you omit request_id, one is generated. The exit code is 4 if the server rejects
+the request, 2 for a usage error, and 1 if the outcome is unknown.`
 }
 
-// Run calls a method, or lists methods.
+// Run implements `kith call`.
 func (c *CallCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	registry, err := server.Registry()
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	reply, err := c.call(ctx, c.Method, request)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("there was no response to %s within %v; it may have been executed", c.Method, c.Timeout)
+		return fmt.Errorf("no response to %s within %v; the call may still have succeeded", c.Method, c.Timeout)
 	case err != nil:
 		return refusal(err)
 	case c.JSON:
@@ -82,7 +82,7 @@ func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	}
 }
 
-// request returns the request in JSON, or an error if the server would refuse it as invalid.
+// request reads and validates the JSON request, and generates a request_id if a command lacks one.
 func (c *CallCmd) request(in io.Reader, m *entity.Method) ([]byte, error) {
 	text := []byte(cmp.Or(c.Request, "{}"))
 	if c.Request == "-" {
@@ -96,7 +96,7 @@ func (c *CallCmd) request(in io.Reader, m *entity.Method) ([]byte, error) {
 	}
 	req := m.New()
 	if err := wire.UnmarshalJSON(text, req); err != nil {
-		return nil, usage(fmt.Sprintf("the request of %s: %v", m.Name, err))
+		return nil, usage(fmt.Sprintf("invalid %s request: %v", m.Name, err))
 	}
 	r := req.ProtoReflect()
 	id := r.Descriptor().Fields().ByName("request_id")
@@ -105,14 +105,14 @@ func (c *CallCmd) request(in io.Reader, m *entity.Method) ([]byte, error) {
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil {
-		return nil, usage(fmt.Sprintf("the request of %s must be a JSON object: %v", m.Name, err))
+		return nil, usage(fmt.Sprintf("the %s request must be a JSON object: %v", m.Name, err))
 	}
-	delete(members, "requestId") // Empty, or it would have been found.
+	delete(members, "requestId") // An empty camel-case field would be a duplicate.
 	members["request_id"] = json.RawMessage(`"cli-` + rand.Text() + `"`)
 	return json.Marshal(members)
 }
 
-// list prints the methods that begin with c.Method.
+// list prints the methods whose names start with c.Method.
 func (c *CallCmd) list(out io.Writer, all httpapi.MethodList) error {
 	found := all.Methods[:0:0]
 	for _, m := range all.Methods {
@@ -149,11 +149,11 @@ func fieldNames(fields []httpapi.FieldInfo) string {
 	return strings.Join(names, ", ")
 }
 
-// maxFieldDepth is how deep the fields of fields are listed: a message's content
-// and what is in it.
+// maxFieldDepth limits how many levels of nested fields are listed. Three levels are enough to show the
+// fields of each message content type.
 const maxFieldDepth = 3
 
-// describeFields lists fields with their types, and those of their types below.
+// describeFields prints fields and their types, with nested fields indented.
 func describeFields(b *strings.Builder, p palette, all httpapi.MethodList, fields []httpapi.FieldInfo, depth int) {
 	for _, f := range fields {
 		kind := f.Type
@@ -173,26 +173,26 @@ func describeFields(b *strings.Builder, p palette, all httpapi.MethodList, field
 	}
 }
 
-// maxSimilar is how many names are suggested.
+// maxSimilar limits the number of "did you mean" suggestions.
 const maxSimilar = 3
 
-// unknownMethod is the error for a method that does not exist.
+// unknownMethod returns a usage error that suggests similar method names.
 func unknownMethod(name string, all httpapi.MethodList) error {
 	names := make([]string, len(all.Methods))
 	for i, m := range all.Methods {
 		names[i] = m.Name
 	}
-	text := fmt.Sprintf("there is no method %s", name)
+	text := fmt.Sprintf("unknown method %s", name)
 	if near := similarNames(name, names); len(near) > 0 {
 		text += "; did you mean " + strings.Join(near, " or ") + "?"
 	} else {
-		text += "; `kith call` lists those that there are"
+		text += "; run `kith call` to list all methods"
 	}
 	return usage(text)
 }
 
-// similarNames returns the candidates that name may have been meant for, the nearest
-// first: in another case, with a typing error, or without the service.
+// similarNames returns the candidates that resemble name, closest first. It allows for wrong case, typos
+// and a missing service name.
 func similarNames(name string, candidates []string) []string {
 	low := strings.ToLower(name)
 	type distant struct {

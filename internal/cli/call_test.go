@@ -59,16 +59,16 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 		{"a token that is none", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
 		{"no server of ours", "Dialogs.List", ``, s.userFlags("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: there is no such page"},
-		{"nobody calls", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: with --as USER"},
-		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "there is no method Messages.Sent; did you mean Messages.Send"},
+		{"nobody calls", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: pass --as USER"},
+		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "unknown method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
 		{"no service", "Send", ``, stopped, exitUsage, "did you mean Messages.Send"},
-		{"a method of the server's own", "Dialogs.Joined", ``, stopped, exitUsage, "there is no method Dialogs.Joined"},
-		{"nothing like it", "Xyzzy.Plugh", ``, stopped, exitUsage, "`kith call` lists those"},
+		{"a method of the server's own", "Dialogs.Joined", ``, stopped, exitUsage, "unknown method Dialogs.Joined"},
+		{"nothing like it", "Xyzzy.Plugh", ``, stopped, exitUsage, "`kith call` to list all methods"},
 		{"a field that is not there", "Messages.Send", `{"conversatio_id":7}`, stopped, exitUsage, `there is no field "conversatio_id"`},
-		{"no JSON", "Messages.Send", `hello`, stopped, exitUsage, "the request of Messages.Send: "},
-		{"an unknown scheme", "Dialogs.List", ``, s.userFlags("ann", "ftp://127.0.0.1"), exitUsage, "is invalid; it must begin with http"},
-		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "is invalid; examples are"},
+		{"no JSON", "Messages.Send", `hello`, stopped, exitUsage, "invalid Messages.Send request: "},
+		{"an unknown scheme", "Dialogs.List", ``, s.userFlags("ann", "ftp://127.0.0.1"), exitUsage, "the scheme must be http"},
+		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "use a URL such as"},
 	} {
 		var out bytes.Buffer
 		cmd := CallCmd{ClientFlags: c.flags, Method: c.method, Request: c.request, Timeout: servertest.Timeout}
@@ -160,7 +160,7 @@ func TestCall_SendsNoTokenToPortOfStoppedServer(t *testing.T) {
 	flags := s.userFlags("ann", "")
 	flags.Set = append(flags.Set, "listen.ws="+squatter.Listener.Addr().String(), "operator.socket="+filepath.Join(t.TempDir(), "stopped"))
 	_, err := flags.call(t.Context(), "Dialogs.List", []byte("{}"))
-	if called.Load() || err == nil || !strings.Contains(err.Error(), "no server runs") {
+	if called.Load() || err == nil || !strings.Contains(err.Error(), "no server is running") {
 		t.Errorf("the port was called: %v; the error is %v", called.Load(), err)
 	}
 }
@@ -169,7 +169,7 @@ func TestCall_ReportsTimeout(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
-	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {
+	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "may still have succeeded") {
 		t.Errorf("after a nanosecond: %v", err)
 	}
 }

@@ -14,51 +14,53 @@ import (
 	"kith/internal/server"
 )
 
-// commandLine has the subcommands of the program.
+// commandLine declares the top-level commands.
 type commandLine struct {
 	Serve ServeCmd `cmd:"" help:"Run a server."`
-	Dev   DevCmd   `cmd:"" help:"Run a server with simulated people who talk."`
-	Token TokenCmd `cmd:"" help:"Issue a token for a user, on the server's machine."`
-	Key   KeyCmd   `cmd:"" help:"Create, list and revoke the server keys with which the back end of an app calls methods."`
-	Feed  FeedCmd  `cmd:"" help:"Replay a chat log as one group, and compare the history with the file."`
-	Load  LoadCmd  `cmd:"" help:"Measure a server, and prove that no message was lost."`
+	Dev   DevCmd   `cmd:"" help:"Run a development server with simulated users."`
+	Token TokenCmd `cmd:"" help:"Issue a user token. Run this on the server's machine."`
+	Key   KeyCmd   `cmd:"" help:"Manage server keys (API keys for your backend)."`
+	Feed  FeedCmd  `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
+	Load  LoadCmd  `cmd:"" help:"Run load tests and verify message delivery."`
 
-	Console     ConsoleCmd     `cmd:"" help:"Print a link that opens the console of a running server in a browser."`
-	Top         TopCmd         `cmd:"" help:"Watch a running server in the terminal."`
-	Examples    ExamplesCmd    `cmd:"" help:"Show how programs talk to a running server: curl and JavaScript."`
-	Call        CallCmd        `cmd:"" help:"Call a method of a running server, or list the methods."`
-	Tail        TailCmd        `cmd:"" help:"Print the events of a conversation, or of all, as they happen."`
-	Config      ConfigCmd      `cmd:"" help:"Create, check and show configurations."`
-	Verify      VerifyCmd      `cmd:"" help:"Find damage and contradictions in a store."`
-	Rows        RowsCmd        `cmd:"" help:"Print everything in a store about a user or a conversation."`
-	Export      ExportCmd      `cmd:"" help:"Save everything that a running server stores about somebody."`
+	Console     ConsoleCmd     `cmd:"" help:"Print a sign-in link for the web console."`
+	Top         TopCmd         `cmd:"" help:"Show live server statistics."`
+	Examples    ExamplesCmd    `cmd:"" help:"Print ready-to-run API examples for curl and JavaScript."`
+	Call        CallCmd        `cmd:"" help:"Call an API method, or list the available methods."`
+	Tail        TailCmd        `cmd:"" help:"Stream events from one conversation or the whole server."`
+	Config      ConfigCmd      `cmd:"" help:"Create, validate and show the configuration."`
+	Verify      VerifyCmd      `cmd:"" help:"Check a store or backup for corruption and inconsistencies."`
+	Rows        RowsCmd        `cmd:"" help:"Print the stored rows of a user or conversation."`
+	Export      ExportCmd      `cmd:"" help:"Export a user's data to a ZIP file."`
 	Backup      BackupsCmd     `cmd:"" help:"Create, list and delete backups."`
-	Restore     RestoreCmd     `cmd:"" help:"Create a data folder from a backup."`
-	Cluster     ClusterCmd     `cmd:"" help:"Grow a server to several nodes, look at them, and replace those that are lost."`
-	Files       FilesCmd       `cmd:"" help:"Find files that a running server has lost, and bytes that belong to none."`
-	Search      SearchCmd      `cmd:"" help:"Show how far the search index of a running server has come, and build it anew."`
-	Erase       EraseCmd       `cmd:"" help:"Delete a user and everything that the server stores about them."`
+	Restore     RestoreCmd     `cmd:"" help:"Restore a backup into a new data directory."`
+	Cluster     ClusterCmd     `cmd:"" help:"Add, inspect and remove cluster nodes."`
+	Files       FilesCmd       `cmd:"" help:"Check file storage for missing and orphaned objects."`
+	Search      SearchCmd      `cmd:"" help:"Inspect or rebuild the search index."`
+	Erase       EraseCmd       `cmd:"" help:"Permanently delete a user and their data."`
 	DeadLetters DeadLettersCmd `cmd:"" name:"deadletters" help:"List and replay commands and webhook events that could not be delivered."`
-	Inspections InspectionsCmd `cmd:"" help:"List which operators have looked at people's data, and why."`
-	Clock       ClockCmd       `cmd:"" help:"Show the time that a running server uses, and confirm the machine's clock."`
-	Mark        MarkCmd        `cmd:"" help:"Mark a person as verified, staff, scam or fake on a running server."`
-	Geo         GeoCmd         `cmd:"" help:"Make the map of the areas in which people nearby are shown."`
-	Completion  CompletionCmd  `cmd:"" help:"Print a script that completes commands in a shell."`
-	About       VersionCmd     `cmd:"" name:"version" help:"Print the version, the commit and the format of the store."`
+	Inspections InspectionsCmd `cmd:"" help:"Show the audit log of operator access to user data."`
+	Clock       ClockCmd       `cmd:"" help:"Show the server's clock, or accept a system clock change."`
+	Mark        MarkCmd        `cmd:"" help:"Mark a user as verified, staff, scam or fake."`
+	Geo         GeoCmd         `cmd:"" help:"Build area maps for the people nearby feature."`
+	Completion  CompletionCmd  `cmd:"" help:"Generate a shell completion script."`
+	About       VersionCmd     `cmd:"" name:"version" help:"Print the version, commit and store format."`
 
 	Version kong.VersionFlag `help:"Print the version."`
 }
 
-// The exit codes. A storage fault ends the process with storage.ExitFault (3). Package loadtest/exit has more, for kith load.
+// Exit codes. A storage fault exits with storage.ExitFault (3), and package loadtest/exit defines
+// additional codes for `kith load`.
 const (
-	exitError = 1 // the command has failed
+	exitError = 1 // the command failed
 	exitUsage = 2 // the command line is invalid
 
-	exitRefused = 4 // the server has refused the request
-	exitRemoved = 5 // the node is no member of its cluster any more, so starting it again does not help
+	exitRefused = 4 // the server rejected the request
+	exitRemoved = 5 // the node was removed from its cluster and should not be restarted
 )
 
-// Main runs the program with additional features. It exits if that fails.
+// Main runs the command line with the built-in features plus more. On error, it exits the process with a
+// nonzero status.
 func Main(more ...entity.Feature) {
 	server.Features = slices.Concat(feature.All, more)
 	var c commandLine
@@ -69,7 +71,7 @@ func Main(more ...entity.Feature) {
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.Vars{"version": server.Version},
 	)
-	kongplete.Complete(parser, methodPredictor) // It exits if a shell asked for completions.
+	kongplete.Complete(parser, methodPredictor) // Exits if the shell requested completions.
 	ctx, err := parser.Parse(os.Args[1:])
 	if err != nil {
 		parser.Errorf("%s", err)

@@ -18,29 +18,28 @@ import (
 
 // ClientFlags select the server to connect to and the user to act as.
 type ClientFlags struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its addresses and keys. Default: $$KITH_CONFIG, or none."`
-	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server, for --as (data_dir; default: data)."`
-	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find addresses and keys. Default: $$KITH_CONFIG."`
+	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory, used by --as (data_dir; default: data)."`
+	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 
-	Addr   string `placeholder:"ADDRESS" help:"Address of the server: http://host:port, ws://host:port or tcp://host:port. Default: from the configuration, on this machine."`
-	As     string `placeholder:"USER" help:"Call as this user, with a new token. Works only on the server's machine. Default: the user of the token in $$KITH_TOKEN."`
-	Device string `default:"cli" help:"Device of --as."`
-	Tenant string `placeholder:"NAME" help:"Tenant of --as. Default: the only one of the configuration."`
+	Addr   string `placeholder:"ADDRESS" help:"Server URL: http://host:port, ws://host:port or tcp://host:port. Default: the configured local address."`
+	As     string `placeholder:"USER" help:"Act as this user. Works only on the server's machine. Default: use the token in $$KITH_TOKEN."`
+	Device string `default:"cli" help:"Device ID to use with --as."`
+	Tenant string `placeholder:"NAME" help:"Tenant to use with --as. Required if there are multiple tenants."`
 
-	// Token replaces that of the environment. It is not a flag, because everybody on the
-	// machine can read command lines.
+	// Token overrides KITH_TOKEN. It is not a flag because command lines are visible to every user on the
+	// machine.
 	Token string `kong:"-"`
 }
 
 // callTTL is the lifetime of tokens for --as. A new one is issued for each connection.
 const callTTL = "1h"
 
-// cfg returns the configuration of the server.
 func (f *ClientFlags) cfg() (config.Config, error) {
 	return config.Load(config.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
 }
 
-// token returns a token to connect with.
+// token returns the supplied token, or issues one for the --as user.
 func (f *ClientFlags) token() (string, error) {
 	given := f.Token
 	if given == "" && f.As == "" {
@@ -50,14 +49,14 @@ func (f *ClientFlags) token() (string, error) {
 	case given != "":
 		return given, nil
 	case f.As == "":
-		return "", usage("specify a user: with --as USER on the server's machine, or with a token in the environment variable " + config.EnvToken)
+		return "", usage("specify a user: pass --as USER on the server's machine, or set a token in " + config.EnvToken)
 	}
 	cfg, err := f.cfg()
 	if err != nil {
 		return "", err
 	}
-	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.CheckSocket(socket) != nil) { // Anybody may have its port.
-		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", cfg.DataDir)
+	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.CheckSocket(socket) != nil) { // Another process could be listening on the server's port.
+		return "", fmt.Errorf("no server is running with data directory %s; start one, or pass --addr", cfg.DataDir)
 	}
 	if f.Addr == "" {
 		if err := (&AdminFlags{File: f.File, DataDir: cfg.DataDir, Set: f.Set}).refuseWrongServer(); err != nil {
@@ -67,8 +66,8 @@ func (f *ClientFlags) token() (string, error) {
 	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(cfg, time.Now())
 }
 
-// address returns the URL of the server. Without --addr it is the address for a scheme, http
-// or ws, from the configuration.
+// address returns the server's URL. Without --addr, it uses the configured listener for scheme, which is
+// "http" or "ws".
 func (f *ClientFlags) address(scheme string) (*url.URL, error) {
 	given := f.Addr
 	if given == "" {
@@ -87,7 +86,7 @@ func (f *ClientFlags) address(scheme string) (*url.URL, error) {
 	}
 	u, err := url.Parse(given)
 	if err != nil || u.Host == "" {
-		return nil, usage(fmt.Sprintf("--addr %s is invalid; examples are http://127.0.0.1:8000 and ws://127.0.0.1:8000", given))
+		return nil, usage(fmt.Sprintf("invalid --addr %s; use a URL such as http://127.0.0.1:8000 or ws://127.0.0.1:8000", given))
 	}
 	u.Host = config.OnThisMachine(u.Host)
 	u.Path = strings.TrimSuffix(u.Path, "/")
@@ -118,7 +117,7 @@ func (f *ClientFlags) call(ctx context.Context, method string, request []byte) (
 		defer c.Close()
 		return c.CallJSON(ctx, method, request)
 	default:
-		return nil, usage(fmt.Sprintf("--addr %s is invalid; it must begin with http, https, ws, wss, tcp or tls", u))
+		return nil, usage(fmt.Sprintf("invalid --addr %s; the scheme must be http, https, ws, wss, tcp or tls", u))
 	}
 }
 
@@ -130,11 +129,11 @@ type codedError struct {
 
 func (e codedError) Unwrap() error { return e.error }
 
-// usage returns the error of an invalid command line.
+// usage returns an error that exits with exitUsage.
 func usage(sentence string) error { return codedError{errors.New(sentence), exitUsage} }
 
-// refusal adds the name of the code to an error from the server, and sets the exit code, so
-// that scripts can tell it from a connection error.
+// refusal prefixes a server error with the name of its code and assigns exitRefused, so that scripts can
+// distinguish it from a connection error. Other errors are returned unchanged.
 func refusal(err error) error {
 	var refused *client.Error
 	if !errors.As(err, &refused) {
@@ -147,7 +146,7 @@ func refusal(err error) error {
 	return codedError{fmt.Errorf("%s: %w", name, err), exitRefused}
 }
 
-// ExitCode returns the exit code of the program after an error.
+// ExitCode returns the process exit code for err.
 func ExitCode(err error) int {
 	var coded codedError
 	if errors.As(err, &coded) {

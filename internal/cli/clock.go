@@ -11,30 +11,31 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// ClockCmd shows what time a server believes it is, and has it believe its machine.
+// ClockCmd groups the clock commands.
 type ClockCmd struct {
-	Show   ClockShowCmd   `cmd:"" default:"withargs" help:"Show what time it is for a running server, and for its machine."`
-	Accept ClockAcceptCmd `cmd:"" help:"Say that the machine's clock is right."`
+	Show   ClockShowCmd   `cmd:"" default:"withargs" help:"Show the server's time and the system time."`
+	Accept ClockAcceptCmd `cmd:"" help:"Accept the system clock as correct after a jump."`
 }
 
-// ClockShowCmd shows both.
+// ClockShowCmd shows the server's time and the system time.
 type ClockShowCmd struct {
 	AdminFlags
 
-	JSON bool `name:"json" help:"Print them as one line of JSON."`
+	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith clock show --help` says below its first line.
+// Help returns the detailed help for `kith clock show`.
 func (ClockShowCmd) Help() string {
 	return "Examples:\n\n  kith clock\n  kith clock accept\n\n" +
-		"If the machine's clock jumps by more than an hour, the server ignores it and counts the time itself, so that a wrong clock " +
-		"changes no message's time and deletes nothing. Correct the clock, or, if it is right, run kith clock accept."
+		"If the system clock jumps by more than 1 hour, the server ignores the jump and keeps its own time. This " +
+		"prevents a wrong clock from misdating messages or expiring data early. Fix the system clock or, if the new " +
+		"time is correct, run kith clock accept."
 }
 
-// Run shows them.
+// Run implements `kith clock show`.
 func (c *ClockShowCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClockShowCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.call(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
@@ -43,23 +44,24 @@ func (c *ClockShowCmd) Execute(out io.Writer) error {
 	return printClock(out, clock, c.JSON)
 }
 
-// ClockAcceptCmd accepts the machine's.
+// ClockAcceptCmd switches the server to the system clock after a jump.
 type ClockAcceptCmd struct {
 	AdminFlags
 
 	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith clock accept --help` says below its first line.
+// Help returns the detailed help for `kith clock accept`.
 func (ClockAcceptCmd) Help() string {
 	return "Examples:\n\n  kith clock\n  kith clock accept\n\n" +
-		"Compare `kith clock` with another clock first: messages that have expired by the accepted time are deleted."
+		"Check the output of `kith clock` against a trusted clock first. The server deletes all messages that have " +
+		"expired as of the accepted time."
 }
 
-// Run accepts it.
+// Run implements `kith clock accept`.
 func (c *ClockAcceptCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClockAcceptCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
 	if err := c.call(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {
@@ -72,9 +74,9 @@ func printClock(out io.Writer, clock httpapi.Clock, asJSON bool) error {
 	if asJSON {
 		return printJSON(out, clock)
 	}
-	followed := "the server uses it"
+	followed := "in use"
 	if !clock.Followed {
-		followed = "the server ignores it (if it is right: kith clock accept)"
+		followed = "ignored (if this time is correct, run kith clock accept)"
 	}
 	_, err := fmt.Fprintf(out, "server   %s\nmachine  %s; %s\n",
 		clock.Time.Local().Format(time.DateTime), clock.Machine.Local().Format(time.DateTime), followed)

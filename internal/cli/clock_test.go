@@ -60,7 +60,7 @@ func TestClock_AcceptWorksWithoutRestart(t *testing.T) {
 	}
 	var text bytes.Buffer
 	must(t, (&ClockShowCmd{AdminFlags: s.adminFlags()}).Execute(&text))
-	if !strings.HasSuffix(text.String(), "; the server uses it\n") {
+	if !strings.HasSuffix(text.String(), "; in use\n") {
 		t.Errorf("it prints %s", text.String())
 	}
 }

@@ -19,17 +19,17 @@ import (
 	"kith/internal/server"
 )
 
-// ClusterCmd has the operator's commands for a cluster. Any node takes them.
+// ClusterCmd groups the cluster commands, which can be run on any node.
 type ClusterCmd struct {
-	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the nodes, who leads, and what one more loss would do."`
-	Invite  ClusterInviteCmd  `cmd:"" help:"Print the command that starts another node."`
-	Lead    ClusterLeadCmd    `cmd:"" help:"Let a node lead."`
-	Remove  ClusterRemoveCmd  `cmd:"" help:"Take a node out of the cluster for ever."`
+	Status  ClusterStatusCmd  `cmd:"" default:"withargs" help:"Show the nodes, the leader and the cluster's fault tolerance."`
+	Invite  ClusterInviteCmd  `cmd:"" help:"Create an invitation for a new node."`
+	Lead    ClusterLeadCmd    `cmd:"" help:"Transfer leadership to a node."`
+	Remove  ClusterRemoveCmd  `cmd:"" help:"Permanently remove a node from the cluster."`
 	Check   ClusterCheckCmd   `cmd:"" help:"Compare the stores of all nodes, row by row."`
-	Recover ClusterRecoverCmd `cmd:"" help:"Go on with one stopped node when most others are lost for ever."`
+	Recover ClusterRecoverCmd `cmd:"" help:"Recover from permanent loss of quorum using one surviving node."`
 }
 
-// ClusterFlags are those of the commands that ask a running node.
+// ClusterFlags are shared by the cluster commands that contact a running node.
 type ClusterFlags struct {
 	AdminFlags
 
@@ -40,32 +40,33 @@ func (f *ClusterFlags) do(req httpapi.ClusterRequest, answer any) error {
 	return f.call(context.Background(), http.MethodPost, "/admin/cluster/do", req, answer)
 }
 
-// change does something, and prints the status after it.
+// change sends req and prints the resulting cluster status.
 func (f *ClusterFlags) change(out io.Writer, req httpapi.ClusterRequest) error {
 	var s cluster.Status
 	if err := f.do(req, &s); err != nil {
 		return err
 	}
 	if req.Do == httpapi.ClusterRemove && req.Name == s.Node {
-		s = cluster.Status{Node: s.Node, Verdict: s.Node + " is removed, and stops. Ask another node for the status."}
+		s = cluster.Status{Node: s.Node, Verdict: s.Node + " was removed and is shutting down. Check the status on another node."}
 	}
 	return printCluster(out, s, f.JSON)
 }
 
-// ClusterStatusCmd shows the cluster.
+// ClusterStatusCmd shows the status of the cluster.
 type ClusterStatusCmd struct{ ClusterFlags }
 
-// Help is what `kith cluster status --help` says below its first line.
+// Help returns the detailed help for `kith cluster status`.
 func (ClusterStatusCmd) Help() string {
 	return "Examples:\n\n  kith cluster\n  kith cluster status && systemctl restart kith\n\n" +
-		"It shows what this node knows, also without a leader. It fails with the exit code 1 if one more loss would stop the cluster, " +
-		"or a node with a vote is still catching up. So a script can wait for it between the nodes of an upgrade."
+		"Shows this node's view of the cluster, even if there is no leader. The exit code is 1 if the cluster cannot " +
+		"tolerate another node failure or a voter is still catching up. During a rolling upgrade, wait for this " +
+		"command to succeed before restarting the next node."
 }
 
-// Run shows it.
+// Run implements `kith cluster status`.
 func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 	var s cluster.Status
 	if err := c.call(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
@@ -75,7 +76,7 @@ func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 		return err
 	}
 	if s.Spare < 1 || s.Leader == "" {
-		return errors.New("no node can be spared just now")
+		return errors.New("the cluster cannot tolerate a node failure right now")
 	}
 	return nil
 }
@@ -91,7 +92,7 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 	notes := s.Warnings
 	for _, n := range s.Nodes {
 		if !n.Running {
-			fmt.Fprintf(table, "%s\t%s\taway for %s\t\t\t\t\t%s\t\t%s\n", n.Name, n.Role, (time.Duration(n.AwayMs) * time.Millisecond).Round(time.Second), n.Version, n.Address)
+			fmt.Fprintf(table, "%s\t%s\tdown for %s\t\t\t\t\t%s\t\t%s\n", n.Name, n.Role, (time.Duration(n.AwayMs) * time.Millisecond).Round(time.Second), n.Version, n.Address)
 			if n.Problem != "" {
 				notes = append(notes, fmt.Sprintf("%s cannot be reached: %s", n.Name, n.Problem))
 			}
@@ -115,24 +116,24 @@ func printCluster(out io.Writer, s cluster.Status, asJSON bool) error {
 	return cmp.Or(err, printErr)
 }
 
-// ClusterInviteCmd invites a node.
+// ClusterInviteCmd creates an invitation for a new node.
 type ClusterInviteCmd struct {
 	ClusterFlags
 
-	Listen string `placeholder:"HOST:PORT" help:"For a single server without cluster.listen: the address at which the other nodes reach it."`
+	Listen string `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this server. Required for a single server without cluster.listen."`
 }
 
-// Help is what `kith cluster invite --help` says below its first line.
+// Help returns the detailed help for `kith cluster invite`.
 func (ClusterInviteCmd) Help() string {
 	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --json | jq -r .join\n\n" +
-		"A single server becomes the first node of a cluster, and goes on serving. An invitation is for one node, within an hour. " +
-		"Whoever has it can get all data and all keys."
+		"A single server becomes the first node of a cluster without downtime. An invitation admits one node and " +
+		"expires after 1 hour. Keep it secret: it grants access to all data and keys."
 }
 
-// Run invites.
+// Run implements `kith cluster invite`.
 func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	var i httpapi.Invitation
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: c.Listen}, &i); err != nil {
@@ -141,28 +142,29 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, i)
 	}
-	_, err := fmt.Fprintf(out, "Give the new machine the same configuration, with its own address in it:\n\n"+
-		"  [cluster]\n  listen = \"ADDRESS:8004\"\n\n"+
-		"Keep that setting on every node, also on this one. Without it, a node that has lost its data folder starts as a new, empty server.\n"+
-		"Then run there, with an empty data folder:\n\n"+
-		"  kith serve -c kith.toml --set cluster.join=%s\n\n"+
-		"This works for one node, within an hour. Keep it secret: that node gets all data and all keys. Later starts need no invitation.\n", i.Join)
+	_, err := fmt.Fprintf(out, "Copy the configuration to the new machine and set that machine's own address:\n\n  [cluster]\n"+
+		"  listen = \"ADDRESS:8004\"\n\nSet cluster.listen on every node, including this one.\n"+
+		"Without it, a node that loses its data directory starts as a new, empty server.\n"+
+		"Then run this on the new machine, with an empty data directory:\n\n  kith serve -c kith.toml --set cluster.join=%s\n\n"+
+		"The invitation admits one node, expires in 1 hour and is only needed for the first start.\n"+
+		"Keep it secret: it grants access to all data and keys.\n", i.Join)
 	return err
 }
 
-// ClusterLeadCmd hands the lead over.
+// ClusterLeadCmd transfers leadership to a node.
 type ClusterLeadCmd struct {
 	ClusterFlags
 
 	Name string `arg:"" help:"Name of the node."`
 }
 
-// Help is what `kith cluster lead --help` says below its first line.
+// Help returns the detailed help for `kith cluster lead`.
 func (ClusterLeadCmd) Help() string {
-	return "Examples:\n\n  kith cluster lead node-b\n\nCalls wait for some milliseconds, and none is lost. A node that is stopped hands the lead over by itself."
+	return "Examples:\n\n  kith cluster lead node-b\n\n" +
+		"Requests pause for a few milliseconds, but none are lost. A leader also transfers leadership automatically when it shuts down."
 }
 
-// Run hands it over.
+// Run implements `kith cluster lead`.
 func (c *ClusterLeadCmd) Run() error {
 	return c.change(os.Stdout, httpapi.ClusterRequest{Do: httpapi.ClusterLead, Name: c.Name})
 }
@@ -174,33 +176,35 @@ type ClusterRemoveCmd struct {
 	Name string `arg:"" help:"Name of the node."`
 }
 
-// Help is what `kith cluster remove --help` says below its first line.
+// Help returns the detailed help for `kith cluster remove`.
 func (ClusterRemoveCmd) Help() string {
 	return "Examples:\n\n  kith cluster remove node-c\n\n" +
-		"If the node is running, it stops. A node without a vote gets the one that is free. Delete its data folder: that has all data and all keys."
+		"A running node shuts down when it is removed. If it was a voter, a learner is promoted in its place. Delete " +
+		"the removed node's data directory, which still contains all data and keys."
 }
 
-// Run removes it.
+// Run implements `kith cluster remove`.
 func (c *ClusterRemoveCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRemoveCmd) Execute(out io.Writer) error {
 	return c.change(out, httpapi.ClusterRequest{Do: httpapi.ClusterRemove, Name: c.Name})
 }
 
-// ClusterCheckCmd compares the stores.
+// ClusterCheckCmd verifies that all nodes have identical stores.
 type ClusterCheckCmd struct{ ClusterFlags }
 
-// Help is what `kith cluster check --help` says below its first line.
+// Help returns the detailed help for `kith cluster check`.
 func (ClusterCheckCmd) Help() string {
 	return "Examples:\n\n  kith cluster check\n\n" +
-		"Each node reads its whole store as it was at the same moment, and goes on serving. They do the same by themselves, a part every ten minutes."
+		"Every node scans its entire store as of the same point in time, while continuing to serve requests. The " +
+		"cluster also checks part of the store automatically every 10 minutes."
 }
 
-// Run compares them.
+// Run implements `kith cluster check`.
 func (c *ClusterCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	var found cluster.ComparisonResult
 	if err := c.do(httpapi.ClusterRequest{Do: httpapi.ClusterCheck}, &found); err != nil {
@@ -216,51 +220,53 @@ func (c *ClusterCheckCmd) Execute(out io.Writer) (err error) {
 	case len(groups) == 1 && found.Away == nil:
 		_, err = fmt.Fprintf(out, "The stores of %s are equal.\n", groups[0])
 	case len(groups) == 1:
-		_, err = fmt.Fprintf(out, "The stores of %s are equal. Not compared, because they are away: %s.\n", groups[0], strings.Join(found.Away, ", "))
+		_, err = fmt.Fprintf(out, "The stores of %s are equal. Skipped unreachable nodes: %s.\n", groups[0], strings.Join(found.Away, ", "))
 	}
 	if len(groups) > 1 {
-		return fmt.Errorf("the stores differ: %s. Stop each node that is alone with its rows, keep its folder for a look, and let it join again with an empty one",
-			strings.Join(groups, " against "))
+		return fmt.Errorf("the stores differ: %s. Stop each node that disagrees with the rest, save its data directory for "+
+			"analysis, and rejoin it with an empty directory",
+			strings.Join(groups, " vs. "))
 	}
 	return err
 }
 
-// ClusterRecoverCmd goes on with one node.
+// ClusterRecoverCmd turns a stopped node into a single-node cluster after quorum is permanently lost.
 type ClusterRecoverCmd struct {
 	config.Flags
 
-	Yes bool `help:"Do not ask."`
+	Yes bool `help:"Skip the confirmation prompt."`
 }
 
-// Help is what `kith cluster recover --help` says below its first line.
+// Help returns the detailed help for `kith cluster recover`.
 func (ClusterRecoverCmd) Help() string {
 	return "Examples:\n\n  kith cluster recover -c kith.toml\n\n" +
-		"Stop the node first. It becomes a cluster of one, with everything that it has. Then start it, and invite new nodes. " +
-		"This is refused while the others can go on without it."
+		"Stop the node first. This command turns it into a single-node cluster with the data it currently holds. You " +
+		"can then start it and invite new nodes. The command fails if the other nodes still have a quorum."
 }
 
-// Run recovers.
+// Run implements `kith cluster recover`.
 func (c *ClusterRecoverCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterRecoverCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
 		return err
 	}
 	err = server.Recover(cfg, server.NewLog(cfg.Log), func(r cluster.Recovery) error {
-		fmt.Fprintf(out, "%s will go on alone, and never again with %s.\n", r.Name, cmp.Or(strings.Join(r.Lost, ", "), "its cluster"))
+		fmt.Fprintf(out, "%s will become a single-node cluster, permanently separated from %s.\n", r.Name, cmp.Or(strings.Join(r.Lost, ", "), "its cluster"))
 		if !r.HasLog {
-			fmt.Fprintln(out, "Its log cannot be read, so it has only what its store has.")
+			fmt.Fprintln(out, "The Raft log is unreadable, so only the data in the store will be kept.")
 		}
-		fmt.Fprintln(out, "Messages and files that only the others have are lost: as a rule the last second, or all since this node was cut off.\n"+
-			"Whatever was erased, deleted or signed out in that time is back: do it again.\n"+
-			"Clients load everything again by themselves. The others must never start again with their folders: together they would serve, too.")
+		fmt.Fprintln(out, "Messages and files that were not replicated to this node will be lost.\n"+
+			"This usually affects the last second, or the whole time that this node was disconnected.\n"+
+			"Erasures, deletions and sign-outs from that period will be undone, and you must repeat them.\nClients resync automatically.\n"+
+			"Never restart the other nodes with their old data directories: they could form a second cluster.")
 		if c.Yes {
 			return nil
 		}
-		fmt.Fprint(out, "Type the name of this node to go on: ")
-		if answer, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(answer) != r.Name { // No answer is no.
+		fmt.Fprint(out, "Type the name of this node to confirm: ")
+		if answer, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(answer) != r.Name { // A read error cancels the recovery.
 			return errors.New("nothing was changed")
 		}
 		return nil

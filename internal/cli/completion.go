@@ -10,30 +10,30 @@ import (
 	"kith/internal/server"
 )
 
-// CompletionCmd prints a script that completes commands in a shell.
+// CompletionCmd prints a shell completion script.
 type CompletionCmd struct {
-	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
+	Shell string `arg:"" enum:"bash,zsh,fish" help:"Shell: bash, zsh or fish."`
 }
 
-// Help is what `kith completion --help` says below its first line.
+// Help returns the detailed help for `kith completion`.
 func (CompletionCmd) Help() string {
 	return `Examples:
 
-  source <(kith completion bash)                            in ~/.bashrc
-  source <(kith completion zsh)                             in ~/.zshrc, after compinit
+  source <(kith completion bash)                            # in ~/.bashrc
+  source <(kith completion zsh)                             # in ~/.zshrc, after compinit
   kith completion fish > ~/.config/fish/completions/kith.fish
 
-It completes commands, flags, and the names of methods.`
+The script completes commands, flags and API method names.`
 }
 
-// Run prints the script.
+// Run implements `kith completion`.
 func (c *CompletionCmd) Run() error {
 	_, err := io.WriteString(os.Stdout, completions[c.Shell])
 	return err
 }
 
-// completions registers the program as its own completer, by shell. kongplete's installer is not
-// used, because it supports only the login shell and turns off the completion of file names.
+// completions maps each shell to a script that registers kith as its own completer. We avoid kongplete's
+// installer because it supports only the login shell and disables file name completion.
 var completions = map[string]string{
 	"bash": "complete -o default -C kith kith\n",
 	"zsh":  "autoload -U +X bashcompinit && bashcompinit\ncomplete -o default -C kith kith\n",
@@ -44,7 +44,7 @@ var completions = map[string]string{
 var methodPredictor = kongplete.WithPredictor("method", complete.PredictFunc(func(complete.Args) (names []string) {
 	registry, err := server.Registry()
 	if err != nil {
-		return nil // Running the command reports it.
+		return nil // The error is reported when the command runs.
 	}
 	for _, m := range registry.Methods() {
 		if !m.Internal {

@@ -9,11 +9,11 @@ import (
 	"kith/internal/config"
 )
 
-// ConfigCmd creates, checks and shows configurations.
+// ConfigCmd groups the configuration commands.
 type ConfigCmd struct {
-	Init  ConfigInitCmd  `cmd:"" help:"Print a configuration file with every setting, its default and an explanation."`
-	Check ConfigCheckCmd `cmd:"" help:"Report all errors in a configuration. The exit code is 1 if there are any."`
-	Show  ConfigShowCmd  `cmd:"" help:"Print the settings that a server would use, from the file, the environment and flags."`
+	Init  ConfigInitCmd  `cmd:"" help:"Generate a commented configuration file with all settings and their defaults."`
+	Check ConfigCheckCmd `cmd:"" help:"Validate the configuration. The exit code is 1 if it has errors."`
+	Show  ConfigShowCmd  `cmd:"" help:"Print the effective configuration, merged from the file, environment and flags."`
 }
 
 // ConfigInitCmd prints a configuration file with all settings.
@@ -21,13 +21,13 @@ type ConfigInitCmd struct {
 	File string `arg:"" optional:"" help:"File to create. It must not exist yet. Default: print to standard output."`
 }
 
-// Help is what `kith config init --help` says below its first line.
+// Help returns the detailed help for `kith config init`.
 func (ConfigInitCmd) Help() string {
 	return "Examples:\n\n  kith config init kith.toml\n  kith config init | less\n\n" +
-		"All settings are commented out. A setting that is not in the file has the default of the installed version."
+		"All settings start out commented out. Any setting you leave unset uses the default of the installed version."
 }
 
-// Run prints or creates the file.
+// Run implements `kith config init`.
 func (c *ConfigInitCmd) Run() error {
 	if c.File == "" {
 		_, err := io.WriteString(os.Stdout, config.Template())
@@ -48,20 +48,20 @@ func (c *ConfigInitCmd) Run() error {
 type ConfigCheckCmd struct {
 	config.Flags
 
-	Path string `arg:"" optional:"" help:"Configuration file to check. Default: that of --config or $$KITH_CONFIG."`
+	Path string `arg:"" optional:"" help:"Configuration file to check. Default: --config or $$KITH_CONFIG."`
 	JSON bool   `name:"json" help:"Print the errors as one line of JSON."`
 }
 
-// Help is what `kith config check --help` says below its first line.
+// Help returns the detailed help for `kith config check`.
 func (ConfigCheckCmd) Help() string {
 	return "Examples:\n\n  kith config check /etc/kith.toml\n  kith config check --config kith.toml --set listen.http=:8080\n\n" +
-		"It also checks the environment, the flags, and the files with keys and certificates. Warnings do not change the exit code."
+		"Environment variables, flags, key files and certificates are also validated. Warnings do not affect the exit code."
 }
 
-// Run checks the configuration, and returns an error if it has any.
+// Run implements `kith config check`.
 func (c *ConfigCheckCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ConfigCheckCmd) Execute(out io.Writer, environ []string) error {
 	if c.Path != "" && c.File != "" {
 		return usage("specify only one file, as an argument or with --config")
@@ -108,19 +108,19 @@ func (c *ConfigCheckCmd) Execute(out io.Writer, environ []string) error {
 type ConfigShowCmd struct {
 	config.Flags
 
-	JSON bool `name:"json" help:"Print it as one line of JSON."`
+	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith config show --help` says below its first line.
+// Help returns the detailed help for `kith config show`.
 func (ConfigShowCmd) Help() string {
 	return "Examples:\n\n  kith config show --config kith.toml\n  kith config show --json | jq .tenants.demo.policy\n\n" +
-		"Secrets are not shown. What is printed is a configuration file, but for them."
+		"The output is a valid configuration file, except that secrets are redacted."
 }
 
-// Run shows it.
+// Run implements `kith config show`.
 func (c *ConfigShowCmd) Run() error { return c.Execute(os.Stdout, os.Environ()) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ConfigShowCmd) Execute(out io.Writer, environ []string) error {
 	cfg, err := config.Load(c.Flags, environ)
 	if err != nil {

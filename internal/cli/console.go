@@ -14,25 +14,27 @@ import (
 type ConsoleCmd struct {
 	AdminFlags
 
-	SignOut bool `help:"Instead, end all links and sign everybody out of the console."`
+	SignOut bool `help:"Revoke all console links and sessions instead of printing a link."`
 }
 
-// Help is what `kith console --help` says below its first line.
+// Help returns the detailed help for `kith console`.
 func (ConsoleCmd) Help() string {
 	return `Examples:
 
   kith console
   xdg-open "$(kith console)"
-  ssh -L 8002:127.0.0.1:8002 HOST      from another machine; then run kith console there, and open the link here
 
-Only root and the user who runs the server get a link. It works once, within five minutes, and signs that browser
-in for twelve hours or until the server restarts. The console shows no messages, and records each look at people.`
+For a remote server, connect with ssh -L 8002:127.0.0.1:8002 HOST, run kith console there, and open the link locally.
+
+Run this command as root or as the user who runs the server. The link works once and expires after 5 minutes.
+The session lasts 12 hours or until the server restarts. The console does not show chat history, and it records
+every access to user data in the audit log.`
 }
 
-// Run prints the link.
+// Run implements `kith console`.
 func (c *ConsoleCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ConsoleCmd) Execute(out io.Writer) error {
 	var link httpapi.ConsoleLink
 	address, err := c.address()
@@ -42,9 +44,9 @@ func (c *ConsoleCmd) Execute(out io.Writer) error {
 	switch {
 	case err != nil:
 	case c.SignOut:
-		_, err = fmt.Fprintln(out, "everybody is signed out of the console")
+		_, err = fmt.Fprintln(out, "signed out all console sessions")
 	case onTerminal(out):
-		_, err = fmt.Fprintf(out, "Open this before %s, on this machine or through an SSH tunnel. It works once.\n\n  http://%s%s\n\n", link.Until.Local().Format("15:04"), address, link.Path)
+		_, err = fmt.Fprintf(out, "Open this single-use link before %s, on this machine or through an SSH tunnel:\n\n  http://%s%s\n\n", link.Until.Local().Format("15:04"), address, link.Path)
 	default:
 		_, err = fmt.Fprintf(out, "http://%s%s\n", address, link.Path)
 	}

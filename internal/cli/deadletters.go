@@ -13,29 +13,30 @@ import (
 
 // DeadLettersCmd lists and replays dead letters.
 type DeadLettersCmd struct {
-	List   DeadLettersListCmd   `cmd:"" help:"List the dead letters of a running server, without their contents."`
-	Replay DeadLettersReplayCmd `cmd:"" help:"Deliver all of them again."`
+	List   DeadLettersListCmd   `cmd:"" help:"List dead letters, without their payloads."`
+	Replay DeadLettersReplayCmd `cmd:"" help:"Retry delivery of all dead letters."`
 }
 
-// DeadLettersListCmd lists them.
+// DeadLettersListCmd lists dead letters.
 type DeadLettersListCmd struct {
 	AdminFlags
 
-	JSON bool `name:"json" help:"Print them as one line of JSON."`
+	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith deadletters list --help` says below its first line.
+// Help returns the detailed help for `kith deadletters list`.
 func (DeadLettersListCmd) Help() string {
 	return "Examples:\n\n  kith deadletters list\n  kith deadletters list --json | jq '.letters[].method'\n\n" +
-		"Dead letters are internal commands that have failed five times, and webhook events that could not be delivered for as " +
-		"long as the tenant's policy allows. Commands that this version of the server does not know are not dead letters: they " +
-		"wait, and are delivered when a version starts that does. The server's log has the details."
+		"A dead letter is an internal command that failed 5 times, or a webhook event that could not be delivered " +
+		"within the tenant's retry period. See the server log for details.\n\n" +
+		"Commands that this server version does not recognize are not dead letters. They stay queued until you start a " +
+		"version that supports them."
 }
 
-// Run lists them.
+// Run implements `kith deadletters list`.
 func (c *DeadLettersListCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	var list httpapi.DeadLetters
 	if err := c.call(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
@@ -44,7 +45,7 @@ func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	err := printTable(out, list.Items, "there are no dead letters", "PARKED\tMETHOD\tFROM\tTO A\tREASON", func(l httpapi.DeadLetter) []string {
+	err := printTable(out, list.Items, "no dead letters", "FAILED AT\tMETHOD\tFROM\tTO\tREASON", func(l httpapi.DeadLetter) []string {
 		return []string{localTime(l.ParkedAt, "waiting"), l.Method, l.From, strings.ToLower(l.To), printable(l.Reason)}
 	})
 	if more := list.Total - len(list.Items); more > 0 && err == nil {
@@ -53,23 +54,23 @@ func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	return err
 }
 
-// DeadLettersReplayCmd replays them.
+// DeadLettersReplayCmd retries delivery of all dead letters.
 type DeadLettersReplayCmd struct {
 	AdminFlags
 
 	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith deadletters replay --help` says below its first line.
+// Help returns the detailed help for `kith deadletters replay`.
 func (DeadLettersReplayCmd) Help() string {
 	return "Example:\n\n  kith deadletters replay && kith deadletters list\n\n" +
-		"They are delivered in the order in which they were sent. Those that fail become dead letters again."
+		"Dead letters are replayed in their original order. Any that fail again return to the list."
 }
 
-// Run replays them.
+// Run implements `kith deadletters replay`.
 func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
 	var done httpapi.ReplayResult
 	if err := c.call(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
@@ -78,6 +79,6 @@ func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err := fmt.Fprintf(out, "delivering %d dead letters again\n", done.Replayed)
+	_, err := fmt.Fprintf(out, "replaying %d dead letters\n", done.Replayed)
 	return err
 }

@@ -14,24 +14,22 @@ import (
 	"kith/internal/server"
 )
 
-// A browser signs in by an address. A token fits into one (#token=…), behind the sign that
-// browsers keep to themselves. On a terminal that is five lines, so there an address has a
-// code, and the server answers it with the other one.
+// A sign-in link carries its token in the URL fragment (#token=…), which browsers do not send to the
+// server. Such a link fills five terminal lines, so the banner prints a short link (/in/CODE) that
+// redirects to it.
 const (
 	signInPath = "/in/"
 	tokenMark  = "/#token="
 
-	// signInChars is the length of a code: 60 bits, so that nobody on this machine finds one
-	// by trying.
+	// signInChars is the length of a short link's code. Its 60 bits prevent guessing by local users.
 	signInChars = 12
 
-	// demoTokenTTL is how long a browser stays signed in, if the tenant accepts such tokens.
+	// demoTokenTTL is how long a demo user stays signed in, unless the tenant's maximum TTL is shorter.
 	demoTokenTTL = 30 * 24 * time.Hour
 )
 
-// signInLinks returns a line for each user with an address: whoever opens it in a browser
-// is that user, for as long as the node runs. It returns nothing if out is not for a person
-// on this machine, or if there is no page.
+// signInLinks returns one line per user with a link that signs in as that user. The links work until the
+// node stops. It returns "" if there is no demoTenant or the web client is disabled.
 func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	tenant := demoTenant(n, out)
 	if tenant == "" || !n.Config.Web {

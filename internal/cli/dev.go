@@ -19,40 +19,43 @@ import (
 	"kith/loadtest/replay"
 )
 
-// DevCmd runs one node with a town in it.
+// DevCmd runs a development server with a demo town of simulated users.
 type DevCmd struct {
 	config.Flags
 
-	Keep  bool    `help:"Use the data folder of the configuration, and leave it. Default: a new folder that goes at the end."`
-	Pace  float64 `placeholder:"N" help:"How much faster than usual everything happens. Default: 1, with --logs 10."`
-	Clock uint16  `default:"1" placeholder:"N" help:"How much faster than real time the server's clock runs. With 60, a tick of people nearby takes 15 seconds, and an encounter some minutes."`
-	Logs  string  `placeholder:"DIR" help:"Replay chat logs instead: a folder with one day in each file, as kith feed takes them."`
-	Days  int     `default:"3" placeholder:"N" help:"How many days of the logs go on at once, each as a group."`
-	Seed  uint64  `placeholder:"N" help:"Which days, and who reacts to what. Default: others each time."`
-	Nodes int     `default:"1" placeholder:"N" help:"1, or 3 for a cluster behind one address, with keys that kill and start its nodes."`
+	Keep  bool    `help:"Use the configured data directory and keep it on exit. Default: a temporary directory."`
+	Pace  float64 `placeholder:"N" help:"Speed multiplier for simulated activity. Default: 1, or 10 with --logs."`
+	Clock uint16  `default:"1" placeholder:"N" help:"Speed multiplier for the server's clock. At 60, people nearby updates every 15 seconds and encounters appear within minutes."`
+	Logs  string  `placeholder:"DIR" help:"Replay the IRC logs in this directory instead of running the demo. Each .txt file holds one day in the kith feed format."`
+	Days  int     `default:"3" placeholder:"N" help:"Number of log files to replay concurrently, each in its own group."`
+	Seed  uint64  `placeholder:"N" help:"Random seed for choosing log files and reactions. Default: random."`
+	Nodes int     `default:"1" placeholder:"N" help:"Number of nodes: 1, or 3 for a cluster whose nodes you can kill and restart from the keyboard."`
 
-	Model     string `placeholder:"URL" help:"Use a real model for the assistant and for translation: the URL of an OpenAI-compatible server, such as llama.cpp or Ollama. Default: a fake model."`
-	ModelName string `placeholder:"NAME" help:"Which model of that server to use. Default: the first chat model that it lists."`
+	Model     string `placeholder:"URL" help:"URL of an OpenAI-compatible server, such as llama.cpp or Ollama, for the assistant and translation. Default: a fake model."`
+	ModelName string `placeholder:"NAME" help:"Model to use with --model. Default: the first chat model that the server lists."`
 
-	Behind    string `hidden:"" help:"Be a node of the cluster at this address."`
-	FakeModel string `hidden:"" help:"The URL of that cluster's fake model."`
+	Behind    string `hidden:"" help:"Run as a development cluster node behind the proxy at this URL."`
+	FakeModel string `hidden:"" help:"URL of the development cluster's fake model."`
 }
 
-// maxClockSpeed is ten minutes each second. Timers are looked at once a second, and the shortest tick has fifteen minutes.
+// maxClockSpeed advances the clock by 10 minutes per second. Timers are checked once per second, so a much
+// faster clock would skip the shortest nearby tick, which is 15 minutes.
 const maxClockSpeed = 600
 
-// Help is what `kith dev --help` says below its first line.
+// Help returns the detailed help for `kith dev`.
 func (DevCmd) Help() string {
 	return "Examples:\n\n  kith dev\n  kith dev --clock 60\n  kith dev --nodes 3\n  kith dev --model http://127.0.0.1:11434/v1\n\n" +
-		"It is kith serve with a small town in it, whose people talk to each other and answer whoever writes to them. " +
-		"Each has a connection of their own and calls the methods that everybody has. Without visitors the town sleeps. It ends on Ctrl-C.\n\n" +
-		"If you show yourself to people nearby, they are around you. If you turn encounters on, the town plays your phone, too.\n\n" +
-		"Without --model or a configured assistant, there is one called Echo, whose fake model only quotes. " +
-		"The fake also pretends to translate and to transcribe, and says so.\n\n" +
-		"With --logs, days of a chat log become groups instead, in which people join, type, talk, mention, react and read, but answer nobody."
+		"Runs a server with simulated users who chat with each other and reply to your messages. Each one has its own " +
+		"connection and uses the public API. The simulation pauses while no real user is online. Press Ctrl-C to stop.\n\n" +
+		"If you turn on people nearby, simulated users appear around you. If you turn on crossed paths, the demo also " +
+		"simulates your phone's Bluetooth.\n\n" +
+		"Unless you pass --model or configure an assistant, the server includes Echo, a fake assistant that only " +
+		"quotes its input. Translations and transcripts are also fake, and are labeled as such.\n\n" +
+		"With --logs, each day of an IRC log is replayed as a group instead. Its users join, type, send, mention, " +
+		"react and read, but do not reply to you."
 }
 
-// Run lives until it is told to stop.
+// Run implements `kith dev`.
 func (c *DevCmd) Run() (err error) {
 	c.Profile = config.DevProfile
 	if c.Behind != "" {
@@ -63,7 +66,7 @@ func (c *DevCmd) Run() (err error) {
 		return err
 	}
 	if c.Pace < 0 {
-		return fmt.Errorf("--pace is %v; it must be above 0", c.Pace)
+		return fmt.Errorf("--pace is %v; it must be greater than 0", c.Pace)
 	}
 	if c.Pace == 0 {
 		c.Pace = 1
@@ -75,16 +78,16 @@ func (c *DevCmd) Run() (err error) {
 	case c.Clock < 1 || c.Clock > maxClockSpeed:
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
-		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
+		return errors.New("--clock cannot be used with --keep: it would expire data early and leave future timestamps in the data directory")
 	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.IsPublic()):
-		return usage("--nodes is 1 or 3, and three run only on loopback, without TLS, --keep, --clock and --logs")
+		return usage("--nodes must be 1 or 3; a 3-node cluster requires a loopback address and does not support TLS, --keep, --clock or --logs")
 	case !c.Keep:
 		cfg.Backup.Schedule = ""                               // No later server would expire the backups of a temporary store.
-		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Backups outlive the new folder.
+		if cfg.Backup.Dir, err = cfg.BackupDir(); err != nil { // Keep backups outside the temporary directory.
 			return err
 		}
 		if cfg.DataDir, err = os.MkdirTemp("", "kith-dev-"); err != nil {
-			return fmt.Errorf("make a data folder: %w", err)
+			return fmt.Errorf("create data directory: %w", err)
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(cfg.DataDir)) }()
 	}
@@ -115,27 +118,28 @@ func (c *DevCmd) Run() (err error) {
 		model.configure(&again)
 		return again, err
 	}
-	go n.ReleaseIdleMemory() // Until the node is told to stop.
+	go n.ReleaseIdleMemory() // Runs until the node stops.
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}
 	return c.runDemo(n)
 }
 
-// runDemo has the people live until the node ends.
+// runDemo runs the simulated users until the node stops.
 func (c *DevCmd) runDemo(n *server.Node) error {
 	signals := stopSignals()
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	over := make(chan error, 1)
-	go func() { over <- c.simulateUsers(ctx, n) }() // They end before the node does, or with it.
+	go func() { over <- c.simulateUsers(ctx, n) }() // Runs until ctx is canceled.
 	ended := wait(n, signals)
 	stop()
 	return errors.Join(ended, <-over)
 }
 
-// simulateUsers lets people live in the node until ctx ends. Visitors are told when they can come.
+// simulateUsers runs the demo or the log replay until ctx is done. It prints the banner once the server is
+// ready for visitors.
 func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
@@ -150,7 +154,7 @@ func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	case ctx.Err() != nil:
 		return nil
 	case err != nil:
-		n.Log.Error("the town cannot be built, so nobody talks; the server runs without it. Without --keep and settings there is a new one", "error", err)
+		n.Log.Error("demo setup failed; running without simulated users (retry without --keep or custom settings)", "error", err)
 		return welcome()
 	}
 	err = welcome()
@@ -158,29 +162,29 @@ func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	return err
 }
 
-// townOf describes the town that comes with the program.
+// townOf returns the configuration for running the built-in demo against n.
 func townOf(n *server.Node, pace float64) demo.Config {
 	return demo.Config{
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
 		Token:   townTokens(n),
-		OnError: func(err error) { n.Log.Warn("somebody in the town has a problem", "error", err) },
+		OnError: func(err error) { n.Log.Warn("simulated user failed", "error", err) },
 	}
 }
 
-// replay replays days until ctx is over: when all have ended, others begin.
+// replay replays random batches of log files until ctx is done.
 func (c *DevCmd) replay(ctx context.Context, n *server.Node) error {
 	logs, err := filepath.Glob(filepath.Join(c.Logs, "*.txt"))
 	if err != nil {
 		return fmt.Errorf("--logs: %w", err)
 	}
 	if len(logs) == 0 || c.Days < 1 {
-		fmt.Printf("There are no chat logs in %s, so nobody talks.\n", c.Logs)
+		fmt.Printf("No chat logs (*.txt) found in %s; nothing to replay.\n", c.Logs)
 		return nil
 	}
 	if c.Seed == 0 {
 		c.Seed = rand.Uint64()
 	}
-	fmt.Printf("\nThe groups, of which ann, bob and cat are members (to look on: kith tail c:NUMBER --as ann --data-dir %s):\n\n", n.Config.DataDir)
+	fmt.Printf("\nann, bob and cat are members of these groups (to watch one: kith tail c:NUMBER --as ann --data-dir %s):\n\n", n.Config.DataDir)
 	rng := rand.New(rand.NewPCG(c.Seed, 0))
 	for ctx.Err() == nil {
 		slices.Sort(logs)
@@ -198,15 +202,16 @@ func (c *DevCmd) replay(ctx context.Context, n *server.Node) error {
 	return nil
 }
 
-// townTokens mints tokens for the people of the town, and for visitors who are about to be made members.
+// townTokens returns a function that issues tokens for the demo, which acts both as simulated users and as
+// visitors while it adds them to groups.
 func townTokens(n *server.Node) func(user string) (string, error) {
 	return func(user string) (string, error) {
 		return (&TokenCmd{User: user, Device: "town", TTL: "24h"}).issue(n.Config, n.Host.Now())
 	}
 }
 
-// mailbox returns where a development server puts its codes, or nil if others can reach it: whoever
-// reads them can sign in as anybody.
+// mailbox returns a mailbox that displays sign-in codes. It returns nil for a public server, because
+// anyone who can read the codes can sign in as any user.
 func mailbox(c config.Config, out io.Writer) *signin.Mailbox {
 	switch {
 	case c.IsPublic():

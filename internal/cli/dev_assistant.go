@@ -13,11 +13,11 @@ import (
 	"kith/internal/service/assistants"
 )
 
-// fakeModelPace is the time for one word: slow enough to watch an answer grow, and to stop it.
+// fakeModelPace is the delay per word. It is slow enough to watch an answer stream and cancel it.
 const fakeModelPace = 40 * time.Millisecond
 
-// fakeAssistant is the model server of `kith dev`. It listens on loopback, so it is called like a
-// real one.
+// fakeAssistant is the fake model server of `kith dev`. It serves HTTP on loopback, so requests take the
+// same code path as for a real model.
 type fakeAssistant struct {
 	server *http.Server
 	url    string
@@ -27,24 +27,24 @@ type fakeAssistant struct {
 func startFakeAssistant() (*fakeAssistant, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("listen for the stand-in of a model: %w", err)
+		return nil, fmt.Errorf("start the fake model server: %w", err)
 	}
 	s := &fakeAssistant{
 		server: &http.Server{Handler: &fake.Server{Pace: fakeModelPace, DiscardRequests: true}, ReadHeaderTimeout: time.Minute},
 		url:    "http://" + listener.Addr().String() + "/v1",
 	}
-	go func() { _ = s.server.Serve(listener) }() // If it fails, each answer says so.
+	go func() { _ = s.server.Serve(listener) }() // A failure surfaces as errors in model requests.
 	return s, nil
 }
 
 func (a *fakeAssistant) stop() error { return a.server.Close() }
 
-// configure gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
+// configure uses the fake model for any assistant, translator or transcriber that c leaves unset.
 func (a *fakeAssistant) configure(c *config.Config) {
 	if len(c.Assistants) == 0 {
 		c.Assistants = map[string]assistants.Config{"echo": {
 			URL: a.url, Model: fake.Model, Name: "Echo", Provider: "kith dev",
-			About: "A stand-in for a model. It only quotes what you let it read. Write “never stop” for an answer without an end.",
+			About: "A demo assistant that only quotes what you let it read. Send “never stop” to get an endless answer.",
 		}}
 	}
 	for name, t := range c.Tenants {

@@ -14,10 +14,11 @@ import (
 	"kith/internal/service/assistants"
 )
 
-// listModelsTimeout limits the request with which `kith dev --model` checks the model server.
+// listModelsTimeout is the timeout for listing models when `kith dev --model` starts.
 const listModelsTimeout = 15 * time.Second
 
-// resolveModel checks the server of --model, and completes Model and ModelName.
+// resolveModel checks that the --model server is reachable, adds /v1 to a bare URL, and picks a default
+// ModelName.
 func (c *DevCmd) resolveModel() error {
 	if c.Model == "" {
 		if c.ModelName != "" {
@@ -39,7 +40,7 @@ func (c *DevCmd) resolveModel() error {
 			"If it needs a key, configure an assistant instead: see docs/assistants.md", c.Model, err)
 	}
 	if c.ModelName == "" {
-		// The list has no model types, but embedding models usually say so in their names.
+		// The list does not include model types, so recognize embedding models by name.
 		i := slices.IndexFunc(names, func(name string) bool { return !strings.Contains(strings.ToLower(name), "embed") })
 		if i < 0 {
 			return fmt.Errorf("--model: the server at %s has no chat model; load one first", c.Model)
@@ -47,7 +48,7 @@ func (c *DevCmd) resolveModel() error {
 		c.ModelName = names[i]
 	}
 	if !slices.Contains(names, c.ModelName) {
-		return fmt.Errorf("--model-name is %q; the server at %s has %q", c.ModelName, c.Model, names)
+		return fmt.Errorf("unknown --model-name %q; the server at %s offers %q", c.ModelName, c.Model, names)
 	}
 	fmt.Printf("Using the model %q at %s.\n", c.ModelName, c.Model)
 	return nil

@@ -31,33 +31,33 @@ import (
 
 const (
 	devNodes = 3
-	devPoll  = 250 * time.Millisecond // as often as nodes hear of each other
+	devPoll  = 250 * time.Millisecond // matches the interval at which nodes exchange status
 )
 
-// A devCluster is `kith dev --nodes 3`: a process for each node, and one address in front of them.
+// A devCluster implements `kith dev --nodes 3`: one process per node, behind a reverse proxy.
 type devCluster struct {
-	cfg        config.Config // with the data folder of the first node
+	cfg        config.Config // DataDir is the first node's directory
 	dir, url   string
 	modelFlags []string // passed to each node
 	out        io.Writer
 	children   sync.WaitGroup
 
-	mu       sync.Mutex // guards what is below, and writing to out
+	mu       sync.Mutex // guards the fields below and writes to out
 	nodes    [devNodes]devNode
-	nextNode int      // of the front
-	codes    []string // the latest first
-	board    string   // the last lines of the screen
+	nextNode int      // the proxy's round-robin counter
+	codes    []string // sign-in codes, newest first
+	board    string   // the status table at the bottom of the screen
 }
 
 type devNode struct {
 	banner
-	process *os.Process // nil: it does not run
+	process *os.Process // nil if the node is not running
 	ready   bool
 }
 
 func devName(i int) string { return fmt.Sprint("node-", i+1) }
 
-// runNodes runs a cluster in the new folder config.DataDir until it is told to stop.
+// runNodes runs a cluster under the temporary directory cfg.DataDir until the user quits.
 func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	listener, err := net.Listen("tcp", cfg.Listen.WS)
 	if err != nil {
@@ -68,12 +68,12 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	d.cfg.DataDir = filepath.Join(d.dir, devName(0))
 	front := d.proxy()
 	server := &http.Server{Handler: front, ReadHeaderTimeout: time.Minute}
-	go func() { _ = server.Serve(listener) }() // Until it is closed. If it fails, the town says so.
+	go func() { _ = server.Serve(listener) }() // A failure surfaces as connection errors in the demo.
 	defer server.Close()
 	defer d.children.Wait()
 	ctx, quit := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer quit() // That kills the nodes.
-	d.show("Starting three nodes, and building the town …\n", "")
+	defer quit() // Canceling ctx kills the nodes.
+	d.show("Starting 3 nodes and setting up the demo…\n", "")
 	t, err := d.grow(ctx, c.Pace)
 	if ctx.Err() != nil {
 		return nil
@@ -84,13 +84,14 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 	serve.DataDir, serve.ListenWS = d.cfg.DataDir, listener.Addr().String()
 	links := "  " + d.url + "\n\n" + serve.signInHint(d.cfg) + codesHint(d.url)
 	if tenant := demoTenantOf(d.cfg, d.out); tenant != "" {
-		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any address; its code appears here.\n"
+		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any email address. The code will appear here.\n"
 	}
-	d.show(fmt.Sprintf("\nKith is ready. Open it in a browser, each tab as somebody else, and kill a node while you write:\n\n%s\nFolders and logs: %s\n", links, d.dir), "")
+	d.show(fmt.Sprintf("\nKith is ready. Open each link in its own browser tab, then try killing a node while you chat:\n\n%s\n"+
+		"Data and logs: %s\n", links, d.dir), "")
 	defer singleKeys()()
 	d.children.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)
-	go func() { // It ends with the input, or with the program.
+	go func() { // Runs until stdin closes or the process exits.
 		for key := []byte{0}; ; keys <- key[0] {
 			if _, err := io.ReadFull(os.Stdin, key); err != nil {
 				return
@@ -103,7 +104,7 @@ func (c *DevCmd) runNodes(cfg config.Config, fakeModel string) error {
 
 func signInAddress(url string) string { return strings.Replace(url, "//127.0.0.1:", "//localhost:", 1) }
 
-// grow starts one node, invites the others as an operator would, and builds the town.
+// grow starts the first node, joins the other nodes by invitation, and sets up the demo.
 func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error) {
 	for i := range devNodes {
 		var args []string
@@ -121,7 +122,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 		for d.pollStatus(ctx); !d.node(i).ready; d.pollStatus(ctx) {
 			if time.Sleep(devPoll / 5); d.node(i).process == nil {
 				log, err := os.ReadFile(filepath.Join(d.dir, devName(i)+".log"))
-				return nil, errors.Join(fmt.Errorf("%s has ended:\n%s", devName(i), log), err)
+				return nil, errors.Join(fmt.Errorf("%s exited:\n%s", devName(i), log), err)
 			}
 		}
 	}
@@ -149,7 +150,8 @@ func (d *devCluster) change(i int, do func(*devNode)) {
 	do(&d.nodes[i])
 }
 
-// start runs this program again as a node, until ctx ends. The node also ends with its input, so it cannot outlive this process.
+// start runs node i as a child process until ctx is done. The child exits when its stdin closes, so it
+// cannot outlive this process.
 func (d *devCluster) start(ctx context.Context, i int, environ ...string) error {
 	dir := filepath.Join(d.dir, devName(i))
 	log, err := os.OpenFile(dir+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -169,7 +171,7 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 		return fmt.Errorf("start %s: %w", devName(i), err)
 	}
 	d.change(i, func(n *devNode) { n.process = cmd.Process })
-	d.children.Go(func() { // It ends with the node.
+	d.children.Go(func() { // Runs until the node exits.
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			if w := (banner{}); json.Unmarshal(lines.Bytes(), &w) == nil {
 				d.change(i, func(n *devNode) { n.banner = w })
@@ -177,15 +179,16 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 				d.storeCode(lines.Text())
 			}
 		}
-		_ = cmd.Wait() // The board shows that it is down, and its log says why.
+		_ = cmd.Wait() // The node's log contains the reason for the exit.
 		d.change(i, func(n *devNode) { *n = devNode{} })
 	})
 	return nil
 }
 
-// pollStatus asks each node whether it is ready, and returns the status that one of them gives: a ready one, if there is any.
+// pollStatus updates each node's readiness and returns the cluster status, preferably as reported by a
+// ready node.
 func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
-	s.Verdict = "No node answers."
+	s.Verdict = "No node is responding."
 	for i := range devNodes {
 		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
 		admin, ready := d.adminFlags(i), false
@@ -203,7 +206,7 @@ func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 	return s
 }
 
-// handleKeys shows the nodes and does what the keys say, until that is to quit.
+// handleKeys refreshes the status table and handles key presses until the user quits.
 func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 	for ctx.Err() == nil {
 		s := d.pollStatus(ctx)
@@ -219,7 +222,7 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 		for i := range devNodes {
 			switch n, named := d.node(i), key == byte('1'+i); {
 			case n.process != nil && (named || key == 'k' && s.Leader == devName(i)):
-				_ = n.process.Kill() // It may have ended just now.
+				_ = n.process.Kill() // The process may have just exited.
 			case named:
 				if err := d.start(ctx, i); err != nil {
 					d.show(err.Error()+"\n", "")
@@ -232,37 +235,37 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 func (d *devCluster) statusTable(s cluster.Status) string {
 	p, text := colours(d.out), "\n"
 	for i := range devNodes {
-		n, state, colour, more := d.node(i), "follows", green, ""
+		n, state, colour, more := d.node(i), "follower", green, ""
 		switch {
 		case n.process == nil:
-			if state, colour = "is down", magenta; s.Spare > 0 {
-				s.Verdict = "The others have not missed it yet."
+			if state, colour = "down", magenta; s.Spare > 0 {
+				s.Verdict = "The other nodes have not detected the failure yet."
 			}
 		case !n.ready:
-			state, colour = "waits", yellow
+			state, colour = "waiting", yellow
 		case s.Leader == devName(i):
-			state, colour = "leads", bold+";"+green
+			state, colour = "leader", bold+";"+green
 		}
 		for _, seen := range s.Nodes {
 			if seen.Name == devName(i) && n.ready {
 				more = fmt.Sprintf("%3d clients   %s", seen.Connections, p.paint(faint, "kith console --addr "+strings.TrimPrefix(n.Internal, "http://")))
 			}
 		}
-		text += fmt.Sprintf("  %s  %s  %s\n", devName(i), p.paint(colour, fmt.Sprintf("%-7s", state)), more)
+		text += fmt.Sprintf("  %s  %s  %s\n", devName(i), p.paint(colour, fmt.Sprintf("%-8s", state)), more)
 	}
-	if s.Spare < 0 { // The verdict is about one node, and for operators.
-		s.Verdict = "One node alone serves nobody. What people write waits until a second one runs."
+	if s.Spare < 0 { // Replace the operator-oriented verdict with a simpler one.
+		s.Verdict = "No quorum. New messages are queued until a second node is running."
 	}
-	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, "  k kills the leader.  1, 2, 3 kill or start that node.  q quits.") + "\n"
+	return text + "\n  " + s.Verdict + "\n\n" + p.paint(cyan, "  k: kill the leader   1, 2, 3: kill or start that node   q: quit") + "\n"
 }
 
-// show prints lines above the board, and replaces the board unless the new one is empty.
+// show prints lines above the status table. A nonempty board replaces the table.
 func (d *devCluster) show(lines, board string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch board = cmp.Or(board, d.board); {
 	case lines == "" && board == d.board:
-	case onTerminal(d.out): // The board's lines do not wrap, so that they can be counted.
+	case onTerminal(d.out): // Disable line wrapping so that the table's height is known when erasing it.
 		fmt.Fprint(d.out, "\r", strings.Repeat("\x1b[A", strings.Count(d.board, "\n")), "\x1b[J", lines, "\x1b[?7l", board, "\x1b[?7h")
 	default:
 		fmt.Fprint(d.out, lines, board)
@@ -270,22 +273,23 @@ func (d *devCluster) show(lines, board string) {
 	d.board = board
 }
 
-// singleKeys lets a terminal pass on each key at once, and returns how to undo that.
+// singleKeys disables terminal line buffering and echo, and returns a function that restores them.
 func singleKeys() (undo func()) {
 	before, err := unix.IoctlGetTermios(unix.Stdin, unix.TCGETS)
 	if err != nil {
-		return func() {} // It is no terminal.
+		return func() {} // stdin is not a terminal.
 	}
 	now := *before
 	now.Lflag &^= unix.ICANON | unix.ECHO
-	_ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, &now)                     // Then keys need Enter.
+	_ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, &now)                     // On failure, keys still work when followed by Enter.
 	return func() { _ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, before) } // The terminal may be gone.
 }
 
-// runBehindProxy is one node of a development cluster. It prints its addresses, and then codes.
+// runBehindProxy runs one node of a development cluster. It prints its addresses as JSON, followed by
+// sign-in codes, for the parent process to read.
 func (c *DevCmd) runBehindProxy() error {
-	go func() { // It ends the process when the one that started it is gone.
-		_, _ = io.Copy(io.Discard, os.Stdin) // An error is an end, too.
+	go func() { // Exit when the parent process closes stdin.
+		_, _ = io.Copy(io.Discard, os.Stdin) // Treat a read error like EOF.
 		os.Exit(exitError)
 	}()
 	box := &signin.Mailbox{Terminal: os.Stdout}

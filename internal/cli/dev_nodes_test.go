@@ -51,8 +51,8 @@ func TestDevNodes_SurviveLeaderLossAndExitWithParent(t *testing.T) {
 	says(`(survives the loss of any one)`)
 	_, err = io.WriteString(keys, "k")
 	must(t, err)
-	says(`(is down)`)
-	leader := "http://" + says(`leads.*--addr (\S+)`) + "/healthz"
+	says(`node-\d +(down)`)
+	leader := "http://" + says(`leader.*--addr (\S+)`) + "/healthz"
 	if !answers(front+"/") || !answers(leader) {
 		t.Error("the front or the new leader does not answer")
 	}

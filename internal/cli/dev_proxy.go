@@ -14,22 +14,22 @@ import (
 	"kith/internal/service/signin"
 )
 
-// proxyTimeout is how long a request waits for a node that is ready: some elections.
+// proxyTimeout is how long a request waits for a ready node. It allows for several leader elections.
 const proxyTimeout = 5 * time.Second
 
-// proxy returns the one address of a development cluster. It passes each request to the next node that is ready.
+// proxy returns a handler that distributes requests round-robin across the ready nodes.
 func (d *devCluster) proxy() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/", &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "nodes" },
 		Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true, DisableCompression: true}, FlushInterval: -1,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			http.Error(w, "No node has answered. Two of the three must run.", http.StatusServiceUnavailable)
+			http.Error(w, "No node responded. At least 2 of the 3 nodes must be running.", http.StatusServiceUnavailable)
 		},
 	})
-	mux.HandleFunc(signin.MailboxPath, func(w http.ResponseWriter, r *http.Request) { // Each node has only its own codes.
+	mux.HandleFunc(signin.MailboxPath, func(w http.ResponseWriter, r *http.Request) { // Serve the combined codes of all nodes.
 		if host, _, _ := net.SplitHostPort(r.Host); host != "localhost" && net.ParseIP(host) == nil {
-			http.Error(w, "This page is only for the machine on which the server runs.", http.StatusForbidden)
+			http.Error(w, "This page is only available on the server's machine.", http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Refresh", "3")
@@ -58,7 +58,8 @@ func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, err
 	return nil, ctx.Err()
 }
 
-// signInLinks is like that of a single server, but the links outlive each node.
+// signInLinks registers and returns the demo users' sign-in links. The proxy serves them, so they survive
+// node restarts.
 func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines string) {
 	for _, user := range people {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
@@ -75,14 +76,14 @@ func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines str
 	return lines
 }
 
-// maxCodes is how many codes the front shows: a screen of them.
+// maxCodes limits the sign-in codes that the proxy shows to about one screenful.
 const maxCodes = 20
 
 func (d *devCluster) storeCode(line string) {
 	d.mu.Lock()
 	d.codes = slices.Insert(d.codes[:min(len(d.codes), maxCodes-1)], 0, line)
 	d.mu.Unlock()
-	if onTerminal(d.out) { // Anything else may be a log.
+	if onTerminal(d.out) { // Never write codes to a log.
 		d.show(line+"\n", "")
 	}
 }

@@ -19,31 +19,31 @@ import (
 type EraseCmd struct {
 	AdminFlags
 
-	User   string `arg:"" help:"User id."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the user. Default: the only one of the configuration."`
-	Yes    bool   `help:"Do not ask."`
+	User   string `arg:"" help:"User ID."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Yes    bool   `help:"Skip the confirmation prompt."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith erase --help` says below its first line.
+// Help returns the detailed help for `kith erase`.
 func (EraseCmd) Help() string {
 	return `Examples:
 
   kith erase ann
   kith erase ann --yes --json
 
-The user is signed out at once, and cannot take it back. Their profile, contacts, settings and drafts are deleted. They
-leave their groups; a group without an owner gets another one. account_delete_messages decides whether their messages are
-deleted, too, or stay without a name. What others wrote stays.
+Erasing a user cannot be undone. The user is signed out immediately, and their profile, contacts, settings and
+drafts are deleted. They leave all groups, and groups they owned get a new owner. The account_delete_messages
+policy controls whether their messages are deleted or anonymized. Other users' messages are kept.
 
-Earlier backups still contain the user. A list of erased people is kept in the folder for backups, and a server that
-starts with a restored store erases them again before it serves anybody. So keep the list with the backups.`
+Existing backups still contain the user. The backup directory therefore holds an erasure list, which a
+restored server applies before accepting connections. Always keep this list with your backups.`
 }
 
-// Run erases.
+// Run implements `kith erase`.
 func (c *EraseCmd) Run() error { return c.Execute(os.Stdin, os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
 	if err != nil {
@@ -65,16 +65,16 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, done)
 	}
-	_, err = fmt.Fprintf(out, "%s was erased at %s. Places that were told to forget them: %d.\n", printable(c.User), done.At.Local().Format(time.DateTime), done.Places)
+	_, err = fmt.Fprintf(out, "%s was erased at %s. Entities notified to delete related data: %d.\n", printable(c.User), done.At.Local().Format(time.DateTime), done.Places)
 	return err
 }
 
-// confirm asks a person to repeat the user id.
+// confirm prompts the operator to retype the user ID.
 func (c *EraseCmd) confirm(in io.Reader, out io.Writer) error {
 	if f, ok := in.(*os.File); ok && !onTerminal(f) {
-		return usage("nobody can be asked whether to erase this user; use --yes in scripts")
+		return usage("cannot prompt for confirmation without a terminal; use --yes in scripts")
 	}
-	if _, err := fmt.Fprintf(out, "This erases %s for good. Type the user id to confirm: ", printable(c.User)); err != nil {
+	if _, err := fmt.Fprintf(out, "This permanently erases %s. Type the user ID to confirm: ", printable(c.User)); err != nil {
 		return err
 	}
 	line, err := bufio.NewReader(in).ReadString('\n')
@@ -82,7 +82,7 @@ func (c *EraseCmd) confirm(in io.Reader, out io.Writer) error {
 		return err
 	}
 	if strings.TrimRight(line, "\r\n") != c.User {
-		return errors.New("nothing was erased, because that is another user id")
+		return errors.New("the user ID does not match; nothing was erased")
 	}
 	return nil
 }

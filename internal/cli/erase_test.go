@@ -11,8 +11,8 @@ func TestErase_AsksForConfirmation(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.OpenDirect(t)
 	for _, c := range []struct{ typed, user, want string }{
-		{"bob\n", "ann", "another user id"},
-		{"", "ann", "another user id"},
+		{"bob\n", "ann", "user ID does not match"},
+		{"", "ann", "user ID does not match"},
 		{"nobody\n", "nobody", "there is no such user"},
 		{"ann\n", "ann", ""},
 		{"ann\n", "ann", ""}, // Twice.

@@ -13,30 +13,30 @@ import (
 	"kith/gateway/wire"
 )
 
-// ExamplesCmd shows how programs talk to a running server.
+// ExamplesCmd prints API examples that work against a running server.
 type ExamplesCmd struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its addresses and keys. Default: $$KITH_CONFIG, or none."`
-	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server (data_dir; default: data)."`
-	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server, by its key. May be repeated."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find addresses and keys. Default: $$KITH_CONFIG."`
+	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
+	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 
-	Addr   string `placeholder:"HOST:PORT" help:"Address of the server. Default: the one of the configuration, on this machine."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the people. Default: the only one of the configuration."`
+	Addr   string `placeholder:"HOST:PORT" help:"Server address. Default: the configured local address."`
+	Tenant string `placeholder:"NAME" help:"Tenant for the example users. Required if there are multiple tenants."`
 }
 
-// Help is what `kith examples --help` says below its first line.
+// Help returns the detailed help for `kith examples`.
 func (ExamplesCmd) Help() string {
 	return "Examples:\n\n  kith examples\n  kith examples -c kith.toml --tenant acme\n\n" +
-		"Prints two curl commands and a JavaScript client with which ann and bob talk to each other. " +
-		"They work as printed, for an hour: they have tokens in them."
+		"Prints two curl commands and a JavaScript client that exchange messages between the users ann and bob. The " +
+		"examples include tokens that are valid for 1 hour, so you can run them as is."
 }
 
-// examplesTimeout is for one call to a server on this machine.
+// examplesTimeout is the timeout for opening the example conversation.
 const examplesTimeout = 10 * time.Second
 
-// Run prints lines for a shell on standard output.
+// Run implements `kith examples`.
 func (c *ExamplesCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ExamplesCmd) Execute(out io.Writer) error {
 	ann := ClientFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
 	bob := ann
@@ -57,19 +57,20 @@ func (c *ExamplesCmd) Execute(out io.Writer) error {
 	defer cancel()
 	reply, err := ann.call(ctx, "Directs.Open", fmt.Appendf(nil, `{"user_id":%q,"request_id":"examples"}`, bob.As))
 	if err != nil {
-		return fmt.Errorf("ask the server for the conversation of %s and %s: %w", ann.As, bob.As, refusal(err))
+		return fmt.Errorf("open a conversation between %s and %s: %w", ann.As, bob.As, refusal(err))
 	}
 	var direct struct {
 		ID uint64 `json:"conversation_id"`
 	}
 	if err := json.Unmarshal(reply, &direct); err != nil {
-		return fmt.Errorf("read the reply of the server: %w", err)
+		return fmt.Errorf("read the server's response: %w", err)
 	}
 	_, err = fmt.Fprintf(out, examples, http, tokens[ann.As], ws, tokens[bob.As], direct.ID)
 	return err
 }
 
-// exampleURLs returns the HTTP and WebSocket URLs to print: those of --addr, of the public URL, or of the listeners.
+// exampleURLs returns the HTTP and WebSocket URLs to print. It prefers --addr, then the public URL, then
+// the listener addresses.
 func exampleURLs(f *ClientFlags) (http, ws string, err error) {
 	cfg, err := f.cfg()
 	if err != nil {
@@ -90,14 +91,13 @@ func exampleURLs(f *ClientFlags) (http, ws string, err error) {
 	return httpURL.String(), wsURL.String(), nil
 }
 
-// examples is a first conversation: ann opens a direct with bob by curl, and bob
-// hears of it in node.
+// examples is the output template: ann sends a direct message with curl, and bob receives it in Node.js.
 const examples = `
-Ann opens a conversation with bob, from a terminal:
+Open a conversation between ann and bob:
 
 curl -sS %[1]s/v1/Directs.Open -H 'Authorization: Bearer %[2]s' -H 'Content-Type: application/json' -d '{"user_id":"bob","request_id":"hello"}'
 
-Bob listens and answers whatever is said, in JavaScript (npm install centrifuge ws):
+Connect as bob and reply to every message, in JavaScript (npm install centrifuge ws):
 
 node --input-type=module <<'EOF'
 import { Centrifuge } from 'centrifuge';
@@ -114,7 +114,7 @@ bob.on('connected', () => console.log('bob is connected')).on('error', console.e
 bob.connect();
 EOF
 
-Ann says something, in that conversation:
+Send a message as ann:
 
 curl -sS %[1]s/v1/Messages.Send -H 'Authorization: Bearer %[2]s' -H 'Content-Type: application/json' -d '{"conversation_id":%[5]d,"request_id":"first","content":{"text":{"text":"hello, bob"}}}'
 `

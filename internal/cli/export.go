@@ -14,38 +14,39 @@ import (
 	"kith/internal/server"
 )
 
-// ExportCmd saves the copy of somebody's data.
+// ExportCmd exports a user's data to a ZIP file.
 type ExportCmd struct {
 	AdminFlags
 
-	User     string `arg:"" help:"User id."`
+	User     string `arg:"" help:"User ID."`
 	Path     string `arg:"" optional:"" name:"file" help:"File to create. Default: USER.zip."`
-	Tenant   string `placeholder:"NAME" help:"Tenant of the user. Default: the only one of the configuration."`
-	Language string `default:"en" enum:"en,ru,zh" help:"Language of the pages: en, ru or zh."`
-	Silent   bool   `help:"Do not tell the user. Only if a law forbids to tell them."`
+	Tenant   string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Language string `default:"en" enum:"en,ru,zh" help:"Language of the exported HTML pages: en, ru or zh."`
+	Silent   bool   `help:"Do not notify the user. Use only when the law prohibits notification."`
 }
 
-// Help is what `kith export --help` says below its first line.
+// Help returns the detailed help for `kith export`.
 func (ExportCmd) Help() string {
 	return `Examples:
 
   kith export ann
   kith export ann /secure/ann.zip --language ru
 
-Only root and the user who runs the server can do this. The file contains everything that the server stores
-about a person, their files, and the messages that they may read, with the files of direct conversations and groups.
-All their devices show that a copy was made. The server's log and kith inspections record it, too.`
+Run this command as root or as the user who runs the server. The export contains all data stored about the
+user, their files, the messages they can read, and the attachments in their direct conversations and groups.
+The user is notified on all devices, and the export is recorded in the server log and the audit log (kith
+inspections).`
 }
 
-// Run saves the copy.
+// Run implements `kith export`.
 func (c *ExportCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	path := c.Path
 	if path == "" {
 		if path = c.User + ".zip"; !safeName(c.User) {
-			return usage("specify the file: this user id cannot be a part of its name")
+			return usage("specify an output file: this user ID is not a safe file name")
 		}
 	}
 	cfg, err := config.Load(config.Flags{File: c.File, Set: c.Set}, os.Environ())
@@ -74,24 +75,25 @@ func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	return err
 }
 
-// whyBroken asks the server why a copy has broken off. The response itself cannot say that any more.
+// whyBroken queries the readiness checks to explain a truncated export, because a response that is already
+// streaming cannot carry an error.
 func (c *ExportCmd) whyBroken() string {
 	var ready struct{ Checks map[string]string }
 	err := c.call(context.Background(), http.MethodGet, "/readyz", nil, &ready)
 	if why := ready.Checks[server.FilesCheck]; err == nil && why != "ok" {
 		return why
 	}
-	return "the server's log may say why"
+	return "check the server log for details"
 }
 
-// safeName reports whether a user id can be the name of a file.
+// safeName reports whether a user ID is safe to use as a file name.
 func safeName(id string) bool {
 	return id != "" && id[0] != '.' && id[0] != '-' && !slices.ContainsFunc([]byte(id), func(c byte) bool {
 		return c <= ' ' || c == '/' || c == '\\' || c == 0x7F
 	})
 }
 
-// save creates a file that only its owner can read. If it cannot be completed, it is removed.
+// save writes from to a new file that only its owner can read. It removes the file on error.
 func save(path string, from io.Reader) (bytes int64, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -99,7 +101,7 @@ func save(path string, from io.Reader) (bytes int64, err error) {
 	}
 	bytes, err = io.Copy(f, from)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return 0, errors.Join(fmt.Errorf("the copy is not complete: %w", err), os.Remove(path))
+		return 0, errors.Join(fmt.Errorf("the export is incomplete: %w", err), os.Remove(path))
 	}
 	return bytes, nil
 }

@@ -18,27 +18,27 @@ import (
 	"kith/loadtest/irc"
 )
 
-// FeedCmd replays a chat log as a group, with a connection for each person, and compares the
-// history with the file.
+// FeedCmd replays an IRC log into a group, with one connection per user, and verifies that the group's
+// history matches the log.
 type FeedCmd struct {
 	config.Flags
 
 	Log    string `arg:"" type:"existingfile" help:"Log of an IRC channel, with lines such as \"[11:22] <nick> text\" and \"=== nick [host] has joined #channel\"."`
-	URL    string `name:"url" placeholder:"URL" help:"WebSocket address of the server. Default: from the configuration."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the simulated users. Default: the only one of the configuration."`
+	URL    string `name:"url" placeholder:"URL" help:"WebSocket URL of the server. Default: from the configuration."`
+	Tenant string `placeholder:"NAME" help:"Tenant for the simulated users. Required if there are multiple tenants."`
 	Limit  int    `placeholder:"N" help:"Stop after N messages."`
 }
 
-// Help is what `kith feed --help` says below its first line.
+// Help returns the detailed help for `kith feed`.
 func (FeedCmd) Help() string {
 	return "Examples:\n\n  kith feed ubuntu.log --limit 1000\n\n" +
-		"People join and leave the group as in the file, and each message waits for the acknowledgement of the one before. " +
-		"At the end the history is compared with the file; the exit code is 1 if they differ. " +
-		"The server must run on this machine, because the command needs its keys to issue tokens. " +
-		"Its tenant needs a profile without rate limits: kith serve --set tenants.demo.profile=bench."
+		"Users join, leave and send messages as recorded in the log, one message at a time. The group's history is " +
+		"then compared with the log, and the exit code is 1 if they differ.\n\n" +
+		"Run this command on the server's machine, because it needs the server's keys to issue tokens. The tenant must " +
+		"use a profile without rate limits: kith serve --set tenants.demo.profile=bench."
 }
 
-// Run feeds the log to the server.
+// Run implements `kith feed`.
 func (c *FeedCmd) Run() error {
 	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
@@ -68,15 +68,15 @@ func (c *FeedCmd) Run() error {
 }
 
 const (
-	// callTimeout bounds one call of a feed.
+	// callTimeout is the timeout for each API call.
 	callTimeout = 30 * time.Second
-	// feedOwner is the user who makes the group.
+	// feedOwner is the user who creates the group.
 	feedOwner = "irc-log"
-	// feedPage is how much of the history is read at a time.
+	// feedPage is the page size for reading the history.
 	feedPage = 100
 )
 
-// errEnough ends a feed at its limit.
+// errEnough stops the replay when --limit is reached.
 var errEnough = errors.New("enough")
 
 // logReplay is one replay of an IRC log into a group.
@@ -84,19 +84,19 @@ type logReplay struct {
 	cmd *FeedCmd
 	cfg config.Config
 	out io.Writer
-	run string // makes request ids of this run unlike those of another
+	run string // makes request IDs unique across runs
 
 	owner   *client.Client
 	group   uint64
 	present map[string]*client.Client // by nick
-	people  map[string]bool           // who was ever there, by nick
-	moves   int                       // comings and goings
+	people  map[string]bool           // all nicks seen so far
+	moves   int                       // number of joins and leaves
 	sent    []irc.Line
-	strange int // lines that were not understood
+	strange int // number of unrecognized lines
 	shown   time.Time
 }
 
-// create makes the group.
+// create connects the owner and creates the group.
 func (r *logReplay) create() (err error) {
 	if r.owner, err = r.dial(feedOwner); err != nil {
 		return err
@@ -110,7 +110,6 @@ func (r *logReplay) create() (err error) {
 	return err
 }
 
-// dial connects a person.
 func (r *logReplay) dial(user string) (*client.Client, error) {
 	token := TokenCmd{Tenant: r.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
 	claims, err := token.claims(r.cfg, time.Now())
@@ -135,7 +134,7 @@ func (r *logReplay) call(as *client.Client, method string, req, resp entity.Mess
 	return nil
 }
 
-// line does what a line says.
+// line replays one join, leave or message.
 func (r *logReplay) line(l irc.Line) error {
 	switch l.Kind {
 	case irc.Joined:
@@ -163,7 +162,7 @@ func (r *logReplay) line(l irc.Line) error {
 	return nil
 }
 
-// join connects a person and makes them a member, once.
+// join returns nick's client, first connecting it and joining the group if necessary.
 func (r *logReplay) join(nick string) (*client.Client, error) {
 	if c := r.present[nick]; c != nil {
 		return c, nil
@@ -178,11 +177,11 @@ func (r *logReplay) join(nick string) (*client.Client, error) {
 	return c, r.call(c, "Groups.Join", req, &pb.JoinResponse{})
 }
 
-// leave takes a person out of the group and hangs up.
+// leave removes nick from the group and closes its connection.
 func (r *logReplay) leave(nick string) error {
 	c := r.present[nick]
 	if c == nil {
-		return nil // They went before they said anything.
+		return nil // The user joined before the log started and never spoke.
 	}
 	delete(r.present, nick)
 	defer c.Close()
@@ -191,7 +190,7 @@ func (r *logReplay) leave(nick string) error {
 	return r.call(c, "Groups.Leave", req, &pb.LeaveResponse{})
 }
 
-// progress shows how far it is, on a terminal.
+// progress updates the progress line if the output is a terminal.
 func (r *logReplay) progress(last bool) {
 	if !onTerminal(r.out) {
 		return
@@ -200,13 +199,13 @@ func (r *logReplay) progress(last bool) {
 		return
 	}
 	r.shown = time.Now()
-	fmt.Fprintf(r.out, "\r%d messages, %d people present ", len(r.sent), len(r.present))
+	fmt.Fprintf(r.out, "\r%d messages, %d users online ", len(r.sent), len(r.present))
 	if last {
 		fmt.Fprint(r.out, "\r\033[K")
 	}
 }
 
-// compare reads the history and compares it with what was said.
+// compare verifies that the group's history matches the messages sent.
 func (r *logReplay) compare() error {
 	after, n := uint64(0), 0
 	for more := true; more; {
@@ -226,11 +225,11 @@ func (r *logReplay) compare() error {
 	if n != len(r.sent) {
 		return fmt.Errorf("the history has %d messages, the log has %d", n, len(r.sent))
 	}
-	equals := "the history equals the log"
+	equals := "the history matches the log"
 	if r.strange > 0 {
-		equals += fmt.Sprintf(", but for %d lines that were not understood", r.strange)
+		equals += fmt.Sprintf(" (skipped %d unrecognized lines)", r.strange)
 	}
-	_, err := fmt.Fprintf(r.out, "conversation %d: %d messages by %d people; %s\n", r.group, n, len(r.people), equals)
+	_, err := fmt.Fprintf(r.out, "conversation %d: %d messages from %d users; %s\n", r.group, n, len(r.people), equals)
 	return err
 }
 
@@ -238,13 +237,13 @@ func (r *logReplay) compare() error {
 func (r *logReplay) compareMessage(n int, e *pb.Event) error {
 	body := &pb.MessageSent{}
 	if err := body.UnmarshalVT(e.Body); err != nil {
-		return fmt.Errorf("message %d cannot be read: %w", e.Seq, err)
+		return fmt.Errorf("decode message %d: %w", e.Seq, err)
 	}
 	if n >= len(r.sent) {
-		return fmt.Errorf("the history goes on after the last line, with message %d", e.Seq)
+		return fmt.Errorf("the history contains message %d, which is not in the log", e.Seq)
 	}
 	if l := r.sent[n]; e.By != irc.UserID(l.Nick) || body.Content.GetText().GetText() != l.MessageText() {
-		return fmt.Errorf("message %d is not what %s said", e.Seq, l.Nick)
+		return fmt.Errorf("message %d does not match the log line from %s", e.Seq, l.Nick)
 	}
 	return nil
 }

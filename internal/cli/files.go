@@ -13,21 +13,21 @@ import (
 	"kith/internal/service/files"
 )
 
-// FilesCmd has the operator's commands for files.
+// FilesCmd groups the file storage commands.
 type FilesCmd struct {
-	Check FilesCheckCmd `cmd:"" help:"Compare the folder or the bucket for files with what a running server expects there."`
+	Check FilesCheckCmd `cmd:"" help:"Check file storage for missing, damaged and orphaned objects."`
 }
 
-// FilesCheckCmd finds objects that are missing, and those that nothing needs.
+// FilesCheckCmd finds missing, damaged and orphaned objects in file storage.
 type FilesCheckCmd struct {
 	AdminFlags
 
-	Delete bool `help:"Delete the objects that no row names."`
-	Read   bool `help:"Read all objects, to find those that the disk has changed."`
+	Delete bool `help:"Delete orphaned objects, which no file references."`
+	Read   bool `help:"Read every object to detect corruption."`
 	JSON   bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith files check --help` says below its first line.
+// Help returns the detailed help for `kith files check`.
 func (FilesCheckCmd) Help() string {
 	return `Examples:
 
@@ -36,19 +36,21 @@ func (FilesCheckCmd) Help() string {
   kith files check --delete
   kith files check --json | jq .missing.names
 
-Only root and the user who runs the server can do this. The server keeps running. An object has the bytes of a file.
-The command lists all objects and compares their sizes; it reads them only with --read. Missing, truncated and changed
-ones can be copied back from a backup on another disk. Objects that no row names are left by a restore, and no erasure
-finds them; or their deletion fails. Those that were stored in the last hour and since the server started are ignored.
+Checks that every uploaded file has a stored object of the right size. With --read, it also verifies the
+contents. The server stays online. Run this command as root or as the user who runs the server. The exit code
+is 1 if problems remain.
 
-Do not use --delete if another server uses the same folder, or the same bucket and prefix: its files would be
-deleted. The exit code is 1 if problems remain.`
+To repair missing, truncated or corrupted objects, copy them from a backup on another disk.
+
+Orphaned objects are left behind by a restore or a failed deletion, and erasing a user does not remove them.
+Objects that the running server stored in the last hour are skipped. Do not use --delete if another server
+shares the directory, or the bucket and prefix: it would delete that server's files.`
 }
 
-// Run checks.
+// Run implements `kith files check`.
 func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	var done files.CheckResult
 	err := c.call(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
@@ -63,9 +65,10 @@ func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	case err != nil:
 		return err
 	case done.Missing.Objects+done.Truncated.Objects+done.Changed.Objects > 0:
-		return errors.New("some files cannot be fetched; copy their objects back from a backup, or from a copy of the bucket. A node of a cluster tries those of the others, so check again first")
+		return errors.New("some files cannot be downloaded; restore their objects from a backup or a copy of the bucket. In " +
+			"a cluster, rerun the check first, because nodes repair objects from their peers")
 	case done.Unnamed.Objects > done.Deleted:
-		return errors.New("some objects belong to no file; kith files check --delete deletes them")
+		return errors.New("found orphaned objects; run kith files check --delete to remove them")
 	}
 	return nil
 }
@@ -82,9 +85,9 @@ func checkedText(done files.CheckResult) string {
 	}
 	list("is missing", done.Missing)
 	list("has the wrong size", done.Truncated)
-	list("has other bytes than it should", done.Changed)
-	list("is named by no row", done.Unnamed)
-	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, named by no row: %d (%d bytes), deleted: %d, too young to tell: %d\n",
+	list("is corrupted", done.Changed)
+	list("is orphaned", done.Unnamed)
+	fmt.Fprintf(&text, "%d objects, %d bytes; missing: %d, truncated: %d, orphaned: %d (%d bytes), deleted: %d, too recent to check: %d\n",
 		done.Objects, done.Bytes, done.Missing.Objects, done.Truncated.Objects, done.Unnamed.Objects, done.Unnamed.Bytes, done.Deleted, done.Young)
 	return text.String()
 }

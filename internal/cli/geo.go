@@ -11,41 +11,45 @@ import (
 	"kith/internal/config"
 )
 
-// GeoCmd has the commands about the map.
+// GeoCmd groups the area map commands.
 type GeoCmd struct {
-	Areas GeoAreasCmd `cmd:"" help:"Make a map of areas from a census, or check one against it."`
+	Areas GeoAreasCmd `cmd:"" help:"Build or validate an area map from census data."`
 }
 
-// GeoAreasCmd makes a map from a census.
+// GeoAreasCmd builds or validates an area map from census data.
 type GeoAreasCmd struct {
-	Census string `arg:"" type:"existingfile" help:"Text file. Each line has a number of people, a latitude and a longitude."`
-	Map    string `arg:"" optional:"" help:"File for the map."`
-	Square uint   `xor:"lines" placeholder:"METRES" help:"Each line is the centre of a square of a grid, whose longer side has this length. Default: 1000."`
-	Towns  bool   `xor:"lines" help:"Each line is a whole town, whose people are spread around its centre."`
-	Check  bool   `help:"Write nothing, and check the map against the census. Without a file, that is the one that is built in."`
+	Census string `arg:"" type:"existingfile" help:"Census file with a population, latitude and longitude on each line."`
+	Map    string `arg:"" optional:"" help:"Map file to write, or to validate with --check."`
+	Square uint   `xor:"lines" placeholder:"METERS" help:"Treat each line as the center of a grid square whose longer side has this length. Default: 1000."`
+	Towns  bool   `xor:"lines" help:"Treat each line as a town whose population is spread around its center."`
+	Check  bool   `help:"Validate the map against the census instead of writing it. Uses the built-in map if no file is given."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// The side of a square in metres: that of most censuses, and one with which hardly a district is divided any more.
+// Grid square sizes in meters. Most censuses use usualSquare. Above maxSquare, the data is too coarse to
+// subdivide districts.
 const usualSquare, maxSquare = 1000, 5000
 
-// Help is what `kith geo areas --help` says below its first line.
+// Help returns the detailed help for `kith geo areas`.
 func (GeoAreasCmd) Help() string {
-	return "Examples:\n\n  kith geo areas grid.csv ours.areas\n  kith geo areas fine.csv ours.areas --square 100\n  kith geo areas grid.csv ours.areas --check\n\n" +
-		"People nearby learn each other's area. In each one that is smaller than a district of 250 km², at least 1,000 people live. " +
-		"The map that is built in estimates that from a list of towns; a census knows it. " +
-		"It does not know where in a square people live, so they count for an area only if the whole square lies inside, however it is turned. " +
-		"Squares of 1 km therefore give areas of 5 or 36 km² at best, also in a city; those of 100 m can give the finest. " +
-		"Districts in which the census has nobody stay as they are. A tenant uses the map with areas = \"ours.areas\"."
+	return "Examples:\n\n  kith geo areas grid.csv ours.areas\n  kith geo areas fine.csv ours.areas --square 100\n" +
+		"  kith geo areas grid.csv ours.areas --check\n\n" +
+		"People nearby shows a user's area instead of their exact location. For privacy, every area smaller than a " +
+		"district (250 km²) must have at least 1,000 residents. The built-in map estimates population from a list of " +
+		"towns; census data is more accurate.\n\n" +
+		"A grid square counts toward an area only if it fits entirely inside the area in any orientation. A 1 km grid " +
+		"therefore yields areas of 5 or 36 km² at best, even in cities, while a 100 m grid can yield the smallest " +
+		"areas. Districts without census data are left unchanged.\n\n" +
+		"To use the map, set areas = \"ours.areas\" in the tenant's configuration."
 }
 
-// Run makes or checks it.
+// Run implements `kith geo areas`.
 func (c *GeoAreasCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *GeoAreasCmd) Execute(out io.Writer) error {
 	if c.Map == "" && !c.Check {
-		return fmt.Errorf("name a file for the map, or add --check")
+		return fmt.Errorf("specify an output file for the map, or use --check")
 	}
 	if c.Square > maxSquare {
 		return fmt.Errorf("--square is %d; it must be at most %d", c.Square, maxSquare)
@@ -62,7 +66,7 @@ func (c *GeoAreasCmd) Execute(out io.Writer) error {
 	}
 	survey, err := census.Survey(areas)
 	if err != nil {
-		return fmt.Errorf("the map breaks its promise: %w", err)
+		return fmt.Errorf("the map fails the minimum population check: %w", err)
 	}
 	if !c.Check {
 		if err := os.WriteFile(c.Map, areas.Bytes(), 0o644); err != nil {
@@ -95,7 +99,7 @@ func (c *GeoAreasCmd) read() (*geo.Census, error) {
 		return nil, err
 	}
 	if err = census.Validate(); err != nil && !errors.Is(err, geo.ErrEmptyCensus) && !c.Towns {
-		err = fmt.Errorf("%w; if each line is a town, add --towns, and if it is a larger square, --square", err)
+		err = fmt.Errorf("%w; use --towns if each line is a town, or --square for a coarser grid", err)
 	}
 	return census, err
 }

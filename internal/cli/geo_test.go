@@ -22,7 +22,7 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 	c := GeoAreasCmd{Census: filepath.Join(dir, "census.csv"), Map: filepath.Join(dir, "ours.areas")}
 	must(t, os.WriteFile(c.Census, []byte("# A town that the built-in map does not know.\n200000,38.6,-99.2\n"), 0o600))
 	var out bytes.Buffer
-	if err := c.Execute(&out); err == nil || !strings.Contains(err.Error(), "add --towns") {
+	if err := c.Execute(&out); err == nil || !strings.Contains(err.Error(), "use --towns") {
 		t.Fatalf("a whole town in one cell gives %v", err)
 	}
 	c.Towns = true
@@ -37,7 +37,7 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 	}
 
 	must(t, os.WriteFile(c.Census, []byte("900 38.6 -99.2\n"), 0o600))
-	if c.Check = true; !strings.Contains(c.Execute(&out).Error(), "breaks its promise") {
+	if c.Check = true; !strings.Contains(c.Execute(&out).Error(), "fails the minimum population check") {
 		t.Error("the map passes although the town has shrunk")
 	}
 	must(t, os.Truncate(c.Map, 1000))

@@ -17,12 +17,12 @@ import (
 
 // KeyCmd manages server keys.
 type KeyCmd struct {
-	Create KeyCreateCmd `cmd:"" help:"Create a key on a running server, and print it once."`
-	List   KeyListCmd   `cmd:"" help:"List the keys that work, without their secrets."`
-	Revoke KeyRevokeCmd `cmd:"" help:"End a key, now or after a while."`
+	Create KeyCreateCmd `cmd:"" help:"Create a server key. The key is shown only once."`
+	List   KeyListCmd   `cmd:"" help:"List active server keys, without their secrets."`
+	Revoke KeyRevokeCmd `cmd:"" help:"Revoke a server key, immediately or after a grace period."`
 }
 
-// Help is what `kith key --help` says below its first line.
+// Help returns the detailed help for `kith key`.
 func (KeyCmd) Help() string {
 	return `Examples:
 
@@ -33,21 +33,22 @@ func (KeyCmd) Help() string {
 
 Scopes:
 
-  read      read what any user can read
-  write     do what any user can do, except what the next two allow
-  users     create, rename, sign out and delete users
-  sign_in   set credentials and issue tokens, which opens every account
-  system    send messages as the system
-  moderate  delete messages, remove members, suspend and mark people
+  read       read data as any user
+  write      act as any user, except for actions that require users or sign_in
+  users      create, rename, sign out and delete users
+  sign_in    set credentials and issue tokens (grants access to every account)
+  system     send system messages
+  moderate   delete messages, remove members, and suspend or mark users
 
-GET /v1/ says which scope each method needs. People see in their security log what a key has done in their name.`
+GET /v1/ lists the scope that each method requires. Actions that a key takes on a user's behalf appear in that
+user's security log.`
 }
 
-// KeyFlags are the flags of all three.
+// KeyFlags are shared by the `kith key` commands.
 type KeyFlags struct {
 	AdminFlags
 
-	Tenant string `placeholder:"NAME" help:"Tenant of the key. Default: the only one of the server."`
+	Tenant string `placeholder:"NAME" help:"The key's tenant. Required if there are multiple tenants."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
@@ -55,13 +56,13 @@ type KeyFlags struct {
 type KeyCreateCmd struct {
 	KeyFlags
 
-	Name  string   `arg:"" help:"What the key is for. People see this name."`
-	Scope []string `required:"" placeholder:"SCOPE" help:"What it may do: read, write, users, sign_in, system, moderate."`
-	From  []string `placeholder:"NETWORK" help:"Addresses and networks from which it works. Default: all."`
-	TTL   string   `name:"ttl" help:"How long it works, for example 90d. Default: until it is revoked."`
+	Name  string   `arg:"" help:"Name that describes the key's purpose. It is visible to users."`
+	Scope []string `required:"" placeholder:"SCOPE" help:"Scopes to grant: read, write, users, sign_in, system, moderate."`
+	From  []string `placeholder:"NETWORK" help:"IP addresses or CIDR ranges that may use the key. Default: any."`
+	TTL   string   `name:"ttl" help:"Lifetime of the key, such as 90d. Default: no expiration."`
 }
 
-// Help is what `kith key create --help` says below its first line.
+// Help returns the detailed help for `kith key create`.
 func (KeyCreateCmd) Help() string {
 	return `Examples:
 
@@ -69,7 +70,7 @@ func (KeyCreateCmd) Help() string {
   kith key create reports --scope read --from 10.0.0.0/8 --ttl 90d`
 }
 
-// Run prints the key.
+// Run implements `kith key create`.
 func (c *KeyCreateCmd) Run() error {
 	return c.Execute(os.Stdout, httpapi.KeysRequest{Create: c.Name, Scopes: c.Scope, From: c.From}, c.TTL)
 }
@@ -77,7 +78,7 @@ func (c *KeyCreateCmd) Run() error {
 // KeyListCmd lists keys.
 type KeyListCmd struct{ KeyFlags }
 
-// Help is what `kith key list --help` says below its first line.
+// Help returns the detailed help for `kith key list`.
 func (KeyListCmd) Help() string {
 	return `Examples:
 
@@ -85,7 +86,7 @@ func (KeyListCmd) Help() string {
   kith key list --tenant acme --json`
 }
 
-// Run lists them.
+// Run implements `kith key list`.
 func (c *KeyListCmd) Run() error { return c.Execute(os.Stdout, httpapi.KeysRequest{}, "") }
 
 // KeyRevokeCmd revokes a key.
@@ -93,10 +94,10 @@ type KeyRevokeCmd struct {
 	KeyFlags
 
 	Name  string `arg:"" help:"Name of the key."`
-	After string `help:"How long it still works, for example 24h, while the app changes to a new one. Default: not at all."`
+	After string `help:"Keep the key valid for this long, such as 24h, while you switch to a new key. Default: revoke immediately."`
 }
 
-// Help is what `kith key revoke --help` says below its first line.
+// Help returns the detailed help for `kith key revoke`.
 func (KeyRevokeCmd) Help() string {
 	return `Examples:
 
@@ -104,7 +105,7 @@ func (KeyRevokeCmd) Help() string {
   kith key revoke shop --after 24h`
 }
 
-// Run revokes it, and lists the others.
+// Run implements `kith key revoke`.
 func (c *KeyRevokeCmd) Run() error {
 	return c.Execute(os.Stdout, httpapi.KeysRequest{Revoke: c.Name}, c.After)
 }
@@ -113,7 +114,7 @@ func (c *KeyRevokeCmd) Run() error {
 func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) error {
 	life, ok := config.ParseDuration(span)
 	if span != "" && (!ok || life < time.Second || life.Seconds() > math.MaxUint32) {
-		return usage(span + " is not a time such as 30m, 24h or 90d")
+		return usage(span + " is not a valid duration; use a value such as 30m, 24h or 90d")
 	}
 	req.Tenant, req.Seconds = f.Tenant, uint32(life.Seconds())
 	var all httpapi.Keys
@@ -126,7 +127,7 @@ func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) 
 		_, err := fmt.Fprintln(out, all.Key)
 		return err
 	}
-	return printTable(out, all.Keys, "there are no server keys", "NAME\tSCOPES\tFROM\tCREATED\tUNTIL", func(k httpapi.Key) []string {
+	return printTable(out, all.Keys, "no server keys", "NAME\tSCOPES\tFROM\tCREATED\tEXPIRES", func(k httpapi.Key) []string {
 		return []string{k.Name, strings.Join(k.Scopes, ","), cmp.Or(strings.Join(k.From, ","), "anywhere"), localTime(k.Created, ""), localTime(k.Until, "-")}
 	})
 }

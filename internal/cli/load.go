@@ -23,93 +23,94 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// LoadCmd is the load tool.
+// LoadCmd groups the load test commands.
 type LoadCmd struct {
-	Scenario  LoadRunCmd       `cmd:"" name:"run" help:"Run a scenario: a file that describes a load, and what must hold."`
+	Scenario  LoadRunCmd       `cmd:"" name:"run" help:"Run a scenario, which defines a workload and its pass criteria."`
 	Scenarios LoadScenariosCmd `cmd:"" help:"List the built-in scenarios, or print one."`
-	Compare   LoadCompareCmd   `cmd:"" passthrough:"" help:"Measure Kith and other servers side by side; see kith load compare --help."`
-	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate of a scenario at which its objective holds."`
+	Compare   LoadCompareCmd   `cmd:"" passthrough:"" help:"Benchmark Kith against other servers. See kith load compare --help."`
+	Capacity  LoadCapacityCmd  `cmd:"" help:"Find the highest rate at which a scenario meets its SLO."`
 	Diff      LoadDiffCmd      `cmd:"" help:"Compare two saved results."`
-	Show      LoadShowCmd      `cmd:"" help:"Show a saved result, or make its page or its CSV."`
+	Show      LoadShowCmd      `cmd:"" help:"Show a saved result, or convert it to HTML or CSV."`
 
-	Direct    LoadDirectCmd    `cmd:"" help:"Pairs of users who write to each other."`
-	Group     LoadGroupCmd     `cmd:"" help:"One group in which some members write and all receive."`
-	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" help:"Pairs of users who write to each other while people come and go."`
-	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"A town: direct conversations and groups, reads, typing, history, coming and going."`
-	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"People who are cut off at once, and all come back at once, while others go on writing."`
-	Connect   LoadConnectCmd   `cmd:"" help:"Logins of known devices, without conversations and with the positions of many."`
-	Idle      LoadIdleCmd      `cmd:"" help:"Connected users who do nothing: measures the server's memory for each."`
-	Sockets   LoadSocketsCmd   `cmd:"" help:"As many silent users as this machine allows, in one server or several behind one address, and what a million need."`
-	Files     LoadFilesCmd     `cmd:"" help:"Pairs of users who upload, send and fetch files, and two who exchange texts meanwhile."`
-	Nearby    LoadNearbyCmd    `cmd:"" help:"People in cities and in a stadium who show themselves, look who is nearby, and move."`
-	Tribe     LoadTribeCmd     `cmd:"" help:"A large tribe with many members online, who post, and all read one busy thread."`
-	Virtual   LoadVirtualCmd   `cmd:"" help:"A million users without sockets: how the cost of a message grows with senders, users and the store."`
-	Search    LoadSearchCmd    `cmd:"" help:"One person who searches a million messages, while and after they are indexed."`
-	Assistant LoadAssistantCmd `cmd:"" help:"People who ask an assistant, and whose answers all stream at once."`
-	Push      LoadPushCmd      `cmd:"" help:"People who are offline and get a notification of each message, at an ordinary rate."`
-	Echo      LoadEchoCmd      `cmd:"" help:"Like direct, but with a bare echo server, to measure the machine's sockets."`
+	Direct    LoadDirectCmd    `cmd:"" help:"Measure direct messaging between pairs of users."`
+	Group     LoadGroupCmd     `cmd:"" help:"Measure message fan-out in one group."`
+	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" help:"Measure direct messaging while users connect and disconnect."`
+	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"Measure a mixed workload of messages, read receipts, typing, history and reconnects."`
+	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"Measure a reconnect storm while other users keep sending messages."`
+	Connect   LoadConnectCmd   `cmd:"" help:"Measure connection setup, with and without conversations to recover."`
+	Idle      LoadIdleCmd      `cmd:"" help:"Measure server memory per idle connection."`
+	Sockets   LoadSocketsCmd   `cmd:"" help:"Open as many idle connections as this machine allows, and extrapolate to 1 million."`
+	Files     LoadFilesCmd     `cmd:"" help:"Measure file transfers and their effect on message latency."`
+	Nearby    LoadNearbyCmd    `cmd:"" help:"Measure people nearby across several cities and a crowded stadium."`
+	Tribe     LoadTribeCmd     `cmd:"" help:"Measure posting and a busy comment thread in a large tribe."`
+	Virtual   LoadVirtualCmd   `cmd:"" help:"Measure how message cost scales to 1 million users, without sockets."`
+	Search    LoadSearchCmd    `cmd:"" help:"Measure search over 1 million messages, during and after indexing."`
+	Assistant LoadAssistantCmd `cmd:"" help:"Measure many assistant answers streaming concurrently."`
+	Push      LoadPushCmd      `cmd:"" help:"Measure push notifications to offline users."`
+	Echo      LoadEchoCmd      `cmd:"" help:"Run the direct workload against a plain echo server for a network baseline."`
 
-	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Be one of several load processes until standard input ends."`
-	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input ends."`
+	Worker     LoadWorkerCmd `cmd:"" hidden:"" help:"Run as a load worker process until standard input closes."`
+	EchoServer EchoServerCmd `cmd:"" name:"echo-server" hidden:"" help:"Run the echo server until standard input closes."`
 }
 
-// Help is what `kith load --help` says below its first line.
+// Help returns the detailed help for `kith load`.
 func (LoadCmd) Help() string {
-	return "A sender may send the next message when an earlier one was acknowledged and all others have received it. " +
-		"Every message has a keyed hash. Lost, duplicated, invented and reordered messages are counted and set the exit code to 1. " +
-		"At the end the history of some conversations is compared with what was sent.\n\n" +
-		"  kith load run direct --spawn\n  kith load direct --spawn --inflight 8 --json direct.json\n\n" +
-		"Other exit codes: 2 bad flags or scenario, 4 the server has refused a request, 6 too few descriptors or ports, 7 too slow for --slo or --rate, " +
-		"8 the server has died or cannot be reached, 9 a load process has failed or is late, 10 a result file cannot be read or written."
+	return "By default, senders run in a closed loop: a new message is sent when an earlier one has been acknowledged and " +
+		"delivered to all recipients. Each message carries a keyed hash, so the test detects lost, duplicated, " +
+		"unexpected and reordered messages. It also verifies the history of a sample of conversations.\n\n" +
+		"  kith load run direct --spawn\n  kith load direct --spawn --inflight 8 --json direct.json\n\nExit codes:\n\n" +
+		"  1   message verification failed\n  2   invalid flags or scenario\n  4   the server rejected a request\n" +
+		"  6   not enough file descriptors or ports\n  7   --slo or --rate was not met\n  8   the server crashed or is unreachable\n" +
+		"  9   a load process failed or fell behind\n  10  a result file could not be read or written"
 }
 
-// loadFlags are the flags of every load.
+// loadFlags are shared by the load tests that connect to a server.
 type loadFlags struct {
-	Spawn    bool     `help:"Start a durable server with a temporary store, and stop it at the end."`
-	Dir      string   `placeholder:"DIR" help:"Folder for the store of that server, on the disk to measure. Default: the folder for temporary files."`
-	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server; for direct and group, those of several nodes with commas between them. Default: from the configuration."`
-	Internal string   `placeholder:"HOST:PORT" help:"Its internal address, or one for each node, to read CPU time, memory and fsyncs. Default without --addr: from the configuration."`
-	File     string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the running server. It must be on this machine, because the command needs its keys to issue tokens."`
-	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the running server (data_dir; default: data)."`
-	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the running server by its key. Can be repeated."`
-	Tenant   string   `placeholder:"NAME" help:"Tenant of the simulated users. Default: the only one of the configuration."`
-	Profile  string   `placeholder:"FILE" help:"Save a profile of the server: of the CPU during the measurement, or of the memory for idle."`
+	Spawn    bool     `help:"Start a temporary server for the test, with fsync enabled."`
+	Dir      string   `placeholder:"DIR" help:"Directory for the spawned server's store, on the disk you want to measure. Default: the system temporary directory."`
+	Addr     string   `placeholder:"HOST:PORT" help:"Address of a running server. The direct and group tests accept a comma-separated list of nodes. Default: from the configuration."`
+	Internal string   `placeholder:"HOST:PORT" help:"Internal address of the server or of each node, used to read CPU, memory and fsync metrics. Default without --addr: from the configuration."`
+	File     string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the running server. Its keys must be on this machine so that the test can issue tokens."`
+	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data directory of the running server (data_dir; default: data)."`
+	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
+	Tenant   string   `placeholder:"NAME" help:"Tenant for the simulated users. Required if there are multiple tenants."`
+	Profile  string   `placeholder:"FILE" help:"Save a CPU profile of the server (a memory profile for the idle test)."`
 
-	Raw bool `help:"Use protobuf over raw TCP instead of WebSockets. --addr is then the address for raw TCP; the address for WebSockets, which is needed to read the history, comes from the configuration."`
-	TLS bool `name:"tls" help:"Connect with TLS. A server started by --spawn gets a certificate."`
+	Raw bool `help:"Use protobuf over raw TCP instead of WebSocket. --addr is then the TCP address. History is still verified through the configured WebSocket address."`
+	TLS bool `name:"tls" help:"Connect with TLS. With --spawn, a certificate is generated automatically."`
 	reportFlags
 
-	together   bool // several processes carry it out
-	oneAddress bool // all nodes listen at the first one's
-	nodes      int  // that --spawn starts; 0: the load is for a single server
+	together   bool // the load is split across several processes
+	oneAddress bool // all nodes share the first node's address
+	nodes      int  // number of nodes to spawn; zero if the test does not support clusters
 }
 
-// nodeFlags are the flags of the loads that can use a cluster.
+// nodeFlags are shared by the load tests that support clusters.
 type nodeFlags struct {
-	Nodes int `default:"1" help:"Number of nodes that --spawn starts as a cluster. The users are spread over them."`
+	Nodes int `default:"1" help:"Number of cluster nodes to start with --spawn. Users are distributed across them."`
 }
 
-// allow lets a load use several nodes.
+// allow validates --nodes and enables cluster support in c.
 func (f nodeFlags) allow(c *loadFlags) error {
 	if f.Nodes < 1 || f.Nodes > loadtest.MaxNodes || f.Nodes > 1 && !c.Spawn {
-		return usage(fmt.Sprintf("--nodes must be from 1 to %d, and needs --spawn; name running nodes with --addr", loadtest.MaxNodes))
+		return usage(fmt.Sprintf("--nodes must be from 1 to %d and requires --spawn; use --addr for running nodes", loadtest.MaxNodes))
 	}
 	c.nodes = f.Nodes
 	return nil
 }
 
-// messageFlags are the flags of the loads that send messages.
+// messageFlags are shared by the load tests that send messages.
 type messageFlags struct {
-	Rate     int           `default:"${rate=0}" help:"Messages a second of all senders together. They are due whatever the server does, and latency counts from then: an open loop. 0 is a closed loop."`
-	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender; in an open loop, of those without an acknowledgement."`
+	Rate     int           `default:"${rate=0}" help:"Total messages per second, sent on a fixed schedule (open loop). Latency is measured from the scheduled time. Use 0 for a closed loop."`
+	InFlight int           `name:"inflight" default:"8" help:"Maximum in-flight messages per sender. In an open loop, only unacknowledged messages count."`
 	Size     int           `default:"128" help:"Length of a message's text in bytes."`
 	Duration time.Duration `default:"10s" help:"Duration of the measurement."`
-	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement."`
+	Warmup   time.Duration `default:"2s" help:"Warm-up time before the measurement starts."`
 	protocolFlag
 }
 
 type protocolFlag struct {
-	Protocol string `default:"protobuf" enum:"protobuf,json" help:"Protocol of the clients: protobuf or json."`
+	Protocol string `default:"protobuf" enum:"protobuf,json" help:"Client protocol: protobuf or json."`
 }
 
 func (f protocolFlag) codec() simclient.Centrifuge {
@@ -126,7 +127,7 @@ func (f messageFlags) plan(kind string) (loadtest.Plan, error) {
 	case f.Rate < 0 || f.Rate > loadtest.MaxRate:
 		return loadtest.Plan{}, usage(fmt.Sprintf("--rate is %d; it must be from 1 to %d, or 0 for a closed loop", f.Rate, loadtest.MaxRate))
 	case f.Duration < time.Second || f.Warmup < 0:
-		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup not negative")
+		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup must not be negative")
 	}
 	return loadtest.Plan{Kind: kind, Rate: f.Rate, InFlight: f.InFlight, Size: f.Size, Duration: f.Duration, Warmup: f.Warmup, Codec: f.codec()}, nil
 }
@@ -137,11 +138,11 @@ type LoadDirectCmd struct {
 	messageFlags
 	nodeFlags
 	processFlags
-	Users    int  `default:"400" help:"Number of users, who are in pairs."`
-	WithEcho bool `name:"echo" help:"Run the same load on a bare echo server first, and compare the latencies."`
+	Users    int  `default:"400" help:"Number of users (two per conversation)."`
+	WithEcho bool `name:"echo" help:"Run the same load against a plain echo server first, and compare latencies."`
 }
 
-// Help is what `kith load direct --help` says below its first line.
+// Help returns the detailed help for `kith load direct`.
 func (LoadDirectCmd) Help() string {
 	return `Examples:
 
@@ -150,10 +151,11 @@ func (LoadDirectCmd) Help() string {
   kith load direct --spawn --nodes 3
   kith load direct --addr 10.0.0.1:8000,10.0.0.2:8000,10.0.0.3:8000
 
-With several nodes, a user whose node fails goes to another one, recovers, and repeats what has no answer.`
+If a cluster node fails, its users reconnect to another node, recover missed events and retry unacknowledged
+requests.`
 }
 
-// Run measures.
+// Run implements `kith load direct`.
 func (c *LoadDirectCmd) Run() error {
 	plan, err := c.plan("direct")
 	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
@@ -187,23 +189,23 @@ func (c *LoadDirectCmd) Run() error {
 	})
 }
 
-// LoadGroupCmd measures a group.
+// LoadGroupCmd measures message fan-out in a group.
 type LoadGroupCmd struct {
 	loadFlags
 	messageFlags
 	nodeFlags
-	Members int `default:"1000" help:"Number of members, who are all connected."`
-	Senders int `default:"10" help:"Number of members who write."`
+	Members int `default:"1000" help:"Number of connected members."`
+	Senders int `default:"10" help:"Number of members who send messages."`
 }
 
-// Help is what `kith load group --help` says below its first line.
+// Help returns the detailed help for `kith load group`.
 func (LoadGroupCmd) Help() string {
 	return `Examples:
 
   kith load group --spawn --members 1000 --senders 10`
 }
 
-// Run measures.
+// Run implements `kith load group`.
 func (c *LoadGroupCmd) Run() error {
 	plan, err := c.plan("group")
 	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
@@ -217,18 +219,18 @@ func (c *LoadGroupCmd) Run() error {
 type LoadIdleCmd struct {
 	loadFlags
 	processFlags
-	Connections int           `default:"15000" help:"Number of connections, each of another user. The memory of one is measured from the growth after the first third."`
-	Warmup      time.Duration `default:"8s" help:"Pause before the memory is read, after the first third and after all. A shorter one also counts the garbage of the logins."`
+	Connections int           `default:"15000" help:"Number of connections, one per user. Memory per connection is calculated from the growth after the first third."`
+	Warmup      time.Duration `default:"8s" help:"Time to wait before each memory reading. If it is too short, the reading includes garbage from connection setup."`
 }
 
-// Help is what `kith load idle --help` says below its first line.
+// Help returns the detailed help for `kith load idle`.
 func (LoadIdleCmd) Help() string {
 	return `Examples:
 
   kith load idle --spawn --connections 4000`
 }
 
-// Run measures.
+// Run implements `kith load idle`.
 func (c *LoadIdleCmd) Run() error {
 	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	plan := loadtest.Plan{Kind: "idle", Connections: c.Connections, Warmup: c.Warmup, Codec: codec, Size: loadtest.MaxSize}
@@ -246,16 +248,16 @@ func (c *LoadIdleCmd) Run() error {
 // LoadFilesCmd measures uploads and downloads.
 type LoadFilesCmd struct {
 	loadFlags
-	Users    int           `default:"16" help:"Number of users, who are in pairs. In each, one sends a file at a time."`
+	Users    int           `default:"16" help:"Number of users. Each pair of users transfers one file at a time."`
 	Size     string        `default:"256KiB" help:"Size of a document, such as 4096 or 200MiB."`
-	Images   bool          `help:"Send images in JPEG instead, of which the server makes thumbnails."`
+	Images   bool          `help:"Send JPEG images instead of documents, which adds thumbnail generation."`
 	Width    int           `default:"2048" help:"Width of an image in pixels."`
 	Stored   int           `placeholder:"N" help:"Upload N small files first."`
-	Duration time.Duration `default:"10s" help:"Time in which files are begun and measured."`
-	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement, and of the texts alone."`
+	Duration time.Duration `default:"10s" help:"Duration of the measurement. No new transfers start after it ends."`
+	Warmup   time.Duration `default:"2s" help:"Warm-up time. Also the duration of the text-only baseline."`
 }
 
-// Help is what `kith load files --help` says below its first line.
+// Help returns the detailed help for `kith load files`.
 func (LoadFilesCmd) Help() string {
 	return `Examples:
 
@@ -263,11 +265,12 @@ func (LoadFilesCmd) Help() string {
   kith load files --spawn --users 8 --size 200MiB
   kith load files --spawn --stored 100000
 
-Each file is uploaded by tus, sent, and fetched by its recipient, who compares every byte. A difference sets the exit
-code to 1. The load can write gigabytes. Without --spawn its files stay on the server, until its users are erased.`
+Each file is uploaded with tus, sent, downloaded by its recipient and verified byte for byte. The exit code is
+1 on any mismatch. This test can write gigabytes. Without --spawn, the files stay on the server until you
+erase the test users.`
 }
 
-// Run measures.
+// Run implements `kith load files`.
 func (c *LoadFilesCmd) Run() error {
 	size, ok := config.ParseInt(c.Size, "size_bytes")
 	switch {
@@ -276,104 +279,107 @@ func (c *LoadFilesCmd) Run() error {
 	case c.Raw:
 		return usage("files need HTTP, so --raw cannot be used")
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
-		return usage("--duration must be at least 1s, and --warmup and --stored not negative")
+		return usage("--duration must be at least 1s, and --warmup and --stored must not be negative")
 	}
 	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Images: c.Images, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
-	// Transfers may take half of the connections, and half of these without a lower limit for each person.
+	// Transfers may use half of the HTTP connections, and a stricter per-user limit applies once half of
+	// that share is in use. Allow four times the need to stay below both thresholds.
 	conns := 4 * (c.Users + features.FileConnections)
 	return c.measure(plan, c.Users, features.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
 }
 
-// LoadNearbyCmd measures people nearby.
+// LoadNearbyCmd measures the people nearby feature.
 type LoadNearbyCmd struct {
-	Users   int `default:"1000000" help:"Number of people who show themselves, with those in the stadium."`
+	Users   int `default:"1000000" help:"Total number of users sharing their location, including the stadium."`
 	Cities  int `default:"50" help:"Number of cities."`
-	Stadium int `default:"100000" help:"Number of people who are in one cell."`
-	Finds   int `default:"3000" help:"Number of lists of each kind."`
-	Moves   int `default:"50000" help:"Largest number of people who move."`
+	Stadium int `default:"100000" help:"Number of users crowded into a single cell."`
+	Finds   int `default:"3000" help:"Number of nearby queries of each kind."`
+	Moves   int `default:"50000" help:"Maximum number of users who move."`
 	inProcessFlags
 }
 
-// Help is what `kith load nearby --help` says below its first line.
+// Help returns the detailed help for `kith load nearby`.
 func (LoadNearbyCmd) Help() string {
 	return `Examples:
 
   kith load nearby
   kith load nearby --users 30000 --cities 5 --stadium 5000 --in-memory
 
-The server runs in this process, without sockets, on a temporary store, and its clock skips to the ticks. Lists among all
-people are compared with lists among the first 1,000. A wrong list, or a move that does not arrive, sets the exit code to 1.`
+The server runs in-process with a temporary store and no sockets, and its clock skips ahead to each location
+update. Queries over all users are compared with a baseline of the first 1,000. The exit code is 1 if a query
+returns wrong results or a location update is lost.`
 }
 
-// Run measures.
+// Run implements `kith load nearby`.
 func (c *LoadNearbyCmd) Run() error {
 	switch {
 	case c.Cities < 1 || c.Cities > inprocess.MaxCities:
 		return usage(fmt.Sprintf("--cities must be from 1 to %d", inprocess.MaxCities))
 	case c.Stadium < 1 || c.Users-c.Stadium < inprocess.FewSharers:
-		return usage(fmt.Sprintf("--stadium must be at least 1, and --users at least %d more", inprocess.FewSharers))
+		return usage(fmt.Sprintf("--stadium must be at least 1, and --users must exceed it by at least %d", inprocess.FewSharers))
 	case c.Finds < 1 || c.Moves < 1:
 		return usage("--finds and --moves must be at least 1")
 	}
 	return c.run(loadtest.Plan{Kind: "nearby", Users: c.Users, Cities: c.Cities, Stadium: c.Stadium, Finds: c.Finds, Moves: c.Moves}, inprocess.Nearby)
 }
 
-// LoadTribeCmd measures a tribe.
+// LoadTribeCmd measures posts and comments in a large tribe.
 type LoadTribeCmd struct {
 	Members  int           `default:"100000" help:"Number of members."`
 	Online   int           `default:"20000" help:"Number of members who have the tribe and the thread open."`
-	Posts    int           `default:"60000" help:"Number of posts whose cost is measured, and of messages and comments."`
-	Comments int           `default:"1000" help:"Comments a minute in the busy thread."`
-	Size     int           `default:"100" help:"Bytes of text in each."`
-	Duration time.Duration `default:"1m" help:"How long the thread is busy."`
+	Posts    int           `default:"60000" help:"Number of posts to measure. The same number of messages and comments is measured."`
+	Comments int           `default:"1000" help:"Comments per minute in the busy thread."`
+	Size     int           `default:"100" help:"Text size of each post, message and comment, in bytes."`
+	Duration time.Duration `default:"1m" help:"Duration of the busy thread phase."`
 	inProcessFlags
 }
 
-// Help is what `kith load tribe --help` says below its first line.
+// Help returns the detailed help for `kith load tribe`.
 func (LoadTribeCmd) Help() string {
 	return `Examples:
 
   kith load tribe
   kith load tribe --members 5000 --online 1000 --duration 10s --in-memory
 
-The server runs in this process, on a temporary store. Its sessions are real, but they have no sockets. Posts are compared with
-messages in a group. A missing frame, more than one a second from the thread, or a ban that does not hold sets the exit code to 1.`
+The server runs in-process with a temporary store and real sessions, but no sockets. The cost of posts is
+compared with group messages. The exit code is 1 if a frame is lost, the thread sends more than one frame per
+second, or a ban is not enforced.`
 }
 
-// Run measures.
+// Run implements `kith load tribe`.
 func (c *LoadTribeCmd) Run() error {
 	switch {
 	case c.Online < inprocess.FewestOnline || c.Members < c.Online || c.Members > 100_000:
-		return usage(fmt.Sprintf("--online must be at least %d, and --members from that to 100000", inprocess.FewestOnline))
+		return usage(fmt.Sprintf("--online must be at least %d, and --members must be between --online and 100000", inprocess.FewestOnline))
 	case c.Posts < 10 || c.Comments < 1 || c.Duration < time.Second:
 		return usage("--posts must be at least 10, --comments at least 1, and --duration at least 1s")
 	case c.Size < 1 || c.Size > 1000:
-		return usage("--size must be from 1 to 1000, which is the longest comment")
+		return usage("--size must be from 1 to 1000 (the maximum comment length)")
 	}
 	return c.run(loadtest.Plan{Kind: "tribe", Members: c.Members, Online: c.Online, Posts: c.Posts, Comments: c.Comments, Size: c.Size, Duration: c.Duration}, inprocess.Tribe)
 }
 
-// LoadSearchCmd measures search and its index.
+// LoadSearchCmd measures indexing and search.
 type LoadSearchCmd struct {
-	Logs     []string `arg:"" type:"existingfile" help:"Logs of IRC, as for kith feed. They are repeated until there are enough messages."`
+	Logs     []string `arg:"" type:"existingfile" help:"IRC logs in the kith feed format. They are repeated as needed to reach --messages."`
 	Messages int      `default:"1000000" help:"Number of messages."`
-	Chats    int      `default:"150" help:"Number of groups that have them. The person who searches is in all."`
-	Searches int      `default:"20" help:"How often each kind of search is made."`
+	Chats    int      `default:"150" help:"Number of groups to spread the messages across. The searching user is a member of all of them."`
+	Searches int      `default:"20" help:"Number of searches of each kind."`
 	inProcessFlags
 }
 
-// Help is what `kith load search --help` says below its first line.
+// Help returns the detailed help for `kith load search`.
 func (LoadSearchCmd) Help() string {
 	return `Examples:
 
   kith load search ubuntu-irc/*.txt
   kith load search 2008-04-20.txt --messages 50000 --chats 10 --in-memory
 
-The server runs in this process, on a temporary store. The first message is three years older than the others. A search that
-misses a message, finds one twice, or finds one that was revoked sets the exit code to 1.`
+The server runs in-process with a temporary store. The first message is dated 3 years before the rest. The
+exit code is 1 if a search misses a message, returns a duplicate, or returns a revoked message.`
 }
 
-// Run measures.
+// Run implements `kith load search`.
 func (c *LoadSearchCmd) Run() error {
 	if c.Messages < 1000 || c.Chats < 1 || c.Chats > 1000 || c.Searches < 1 {
 		return usage("--messages must be at least 1000, --chats from 1 to 1000, and --searches at least 1")
@@ -381,13 +387,13 @@ func (c *LoadSearchCmd) Run() error {
 	return c.run(loadtest.Plan{Kind: "search", Logs: c.Logs, Messages: c.Messages, Chats: c.Chats, Searches: c.Searches}, inprocess.Search)
 }
 
-// inProcessFlags are the flags of the loads whose server runs in the same process.
+// inProcessFlags are shared by the load tests that run the server in-process.
 type inProcessFlags struct {
-	Warmup   time.Duration `default:"2m" help:"Longest pause after each part, until the store has compacted. A shorter one counts that for the next part."`
-	Dir      string        `placeholder:"DIR" xor:"store" help:"Folder for the store, on the disk to measure. Default: the folder for temporary files."`
-	InMemory bool          `name:"in-memory" xor:"store" help:"Keep the files of the store in memory, to measure without a disk."`
-	Cache    string        `default:"256MiB" help:"Size of the store's cache, like storage.cache_bytes."`
-	Profile  string        `placeholder:"FILE" help:"Save a profile of the CPU during the main part: the lists and moves, the busy thread, or the index and the searches."`
+	Warmup   time.Duration `default:"2m" help:"Maximum time to wait for compaction after each phase. Unfinished compaction work counts toward the next phase."`
+	Dir      string        `placeholder:"DIR" xor:"store" help:"Directory for the store, on the disk you want to measure. Default: the system temporary directory."`
+	InMemory bool          `name:"in-memory" xor:"store" help:"Keep the store in memory to exclude disk I/O."`
+	Cache    string        `default:"256MiB" help:"Block cache size (storage.cache_bytes)."`
+	Profile  string        `placeholder:"FILE" help:"Save a CPU profile of the test's main phase."`
 	reportFlags
 }
 
@@ -412,18 +418,18 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 // LoadEchoCmd measures a bare echo server.
 type LoadEchoCmd struct {
 	messageFlags
-	Users int `default:"400" help:"Number of users, who are in pairs."`
+	Users int `default:"400" help:"Number of users (two per conversation)."`
 	reportFlags
 }
 
-// Help is what `kith load echo --help` says below its first line.
+// Help returns the detailed help for `kith load echo`.
 func (LoadEchoCmd) Help() string {
 	return `Examples:
 
   kith load echo --users 400 --inflight 8`
 }
 
-// Run measures.
+// Run implements `kith load echo`.
 func (c *LoadEchoCmd) Run() error {
 	plan, err := c.plan("echo")
 	if err != nil {
@@ -433,11 +439,11 @@ func (c *LoadEchoCmd) Run() error {
 	return c.report(plan, echoLoad)
 }
 
-// echoLoad runs a direct load on an echo server that it starts.
+// echoLoad starts an echo server and runs the direct workload against it.
 func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, err error) {
 	program, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program: %w", err)
+		return nil, fmt.Errorf("locate the kith executable: %w", err)
 	}
 	child, err := loadtest.SpawnEcho(ctx, program)
 	if err != nil {
@@ -453,10 +459,11 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 // spareConnections are additional connections for creating a group and reading the history.
 const spareConnections = 50
 
-// A loadRun carries out a plan.
+// A loadRun runs a plan against a server.
 type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error)
 
-// measure finds the server, or starts one with some settings, and measures it.
+// measure runs plan against a running server or, with --spawn, against a new server configured with
+// settings (KEY=VALUE).
 func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
 	if plan.Profile = c.Profile; c.Raw {
 		plan.Codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
@@ -475,7 +482,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return report, server.Diagnose(ctx, err)
 		}
 		if c.Addr != "" || c.Internal != "" {
-			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
+			return nil, usage("--spawn cannot be used with --addr or --internal")
 		}
 		perNode, err := c.perNode(connections)
 		if err != nil {
@@ -483,7 +490,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		}
 		program, err := os.Executable()
 		if err != nil {
-			return nil, fmt.Errorf("find this program: %w", err)
+			return nil, fmt.Errorf("locate the kith executable: %w", err)
 		}
 		if c.nodes >= loadtest.MaxNodes {
 			settings = append(settings, fmt.Sprint("cluster.voters=", loadtest.MaxNodes))
@@ -510,16 +517,16 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 	})
 }
 
-// runningNodes returns the running server, with the other nodes that the flags name.
+// runningNodes returns the first server in --addr, with any remaining nodes in its Others field.
 func (c *loadFlags) runningNodes() (*loadtest.Server, error) {
 	addrs, internals := strings.Split(c.Addr, ","), strings.Split(c.Internal, ",")
 	switch {
 	case len(addrs) > 1 && c.nodes == 0:
-		return nil, usage("only direct and group take several addresses")
+		return nil, usage("only the direct and group tests accept multiple addresses")
 	case len(addrs) > 1 && slices.Contains(addrs, ""), c.Internal != "" && len(internals) != len(addrs):
-		return nil, usage("--addr needs one address for each node, and --internal as many or none")
+		return nil, usage("--addr needs one address per node, and --internal, if set, needs the same number")
 	case len(slices.Compact(slices.Sorted(slices.Values(internals)))) < len(internals):
-		return nil, usage("--internal names a node twice, whose usage would count twice")
+		return nil, usage("--internal lists the same node twice")
 	}
 	var nodes []*loadtest.Server
 	for i, addr := range addrs {
@@ -582,7 +589,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	return s, nil
 }
 
-// EchoServerCmd is the echo server.
+// EchoServerCmd runs the echo server that load tests use as a baseline.
 type EchoServerCmd struct{}
 
 // Run serves until standard input ends.

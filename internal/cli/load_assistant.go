@@ -13,33 +13,34 @@ import (
 	"kith/loadtest/features"
 )
 
-// LoadAssistantCmd measures answers that stream.
+// LoadAssistantCmd measures streaming assistant answers.
 type LoadAssistantCmd struct {
-	Streams int           `default:"1000" help:"Number of people, who all ask at once."`
-	Pieces  int           `default:"300" help:"Number of pieces of a long answer."`
-	Pace    time.Duration `default:"50ms" help:"Time between two pieces of the model."`
-	Dir     string        `placeholder:"DIR" help:"Folder for the store of the server, on the disk to measure. Default: the folder for temporary files."`
-	Profile string        `placeholder:"FILE" help:"Save a profile of the server's CPU during the long answers."`
+	Streams int           `default:"1000" help:"Number of users who ask concurrently."`
+	Pieces  int           `default:"300" help:"Number of chunks in a long answer."`
+	Pace    time.Duration `default:"50ms" help:"Delay between chunks from the model."`
+	Dir     string        `placeholder:"DIR" help:"Directory for the server's store, on the disk you want to measure. Default: the system temporary directory."`
+	Profile string        `placeholder:"FILE" help:"Save a CPU profile of the server during the long answers."`
 	reportFlags
 }
 
-// Help is what `kith load assistant --help` says below its first line.
+// Help returns the detailed help for `kith load assistant`.
 func (LoadAssistantCmd) Help() string {
 	return `Examples:
 
   kith load assistant
   kith load assistant --streams 100 --pieces 800 --pace 10ms
 
-It starts a durable server with a temporary store, and a stand-in for the model in this process. Everybody asks over a
-WebSocket: for an endless answer, which they stop, for a short one, and for a long one. An answer that is not exactly one
-message, that has a piece which differs from that message, or that is not what the model said sets the exit code to 1.
-Lost signals are counted.`
+Starts a temporary server with fsync enabled, and a fake model. Each user requests three answers over
+WebSocket: an endless answer that is canceled, a short answer and a long answer. The exit code is 1 unless
+each answer produces exactly one message that matches both the streamed chunks and the model's output. Lost
+signals are counted in the report.`
 }
 
-// maxLoadPace keeps the first piece of an answer within the timeout of the load: the review holds back about 70 pieces.
+// maxLoadPace ensures that an answer's first chunk arrives before the test times out. Content review
+// buffers about 70 chunks before releasing any.
 const maxLoadPace = 200 * time.Millisecond
 
-// Run measures.
+// Run implements `kith load assistant`.
 func (c *LoadAssistantCmd) Run() error {
 	switch {
 	case c.Streams < 1 || c.Pieces < 1 || c.Pieces > features.MaxPieces:
@@ -47,16 +48,16 @@ func (c *LoadAssistantCmd) Run() error {
 	case c.Pace < time.Millisecond || c.Pace > maxLoadPace:
 		return usage(fmt.Sprintf("--pace must be from 1ms to %v", maxLoadPace))
 	}
-	if err := loadtest.CheckConnectionLimit(2 * c.Streams); err != nil { // Each also has a connection to the model.
+	if err := loadtest.CheckConnectionLimit(2 * c.Streams); err != nil { // Each stream also needs a connection to the model.
 		return err
 	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return fmt.Errorf("listen as the model: %w", err)
+		return fmt.Errorf("start the fake model server: %w", err)
 	}
 	model := &fake.Server{Pace: c.Pace, DiscardRequests: true}
 	server := &http.Server{Handler: model, ReadHeaderTimeout: time.Minute}
-	go func() { _ = server.Serve(ln) }() // It ends with Close. If it fails before, so do the answers.
+	go func() { _ = server.Serve(ln) }() // A failure surfaces as failed answers.
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}
 	plan := loadtest.Plan{Kind: "assistant", Users: c.Streams, Pieces: c.Pieces, Pace: c.Pace}
 	err = flags.measure(plan, c.Streams, func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
@@ -65,7 +66,7 @@ func (c *LoadAssistantCmd) Run() error {
 	return errors.Join(err, server.Close())
 }
 
-// loadAssistant returns the settings of the assistant that a load asks.
+// loadAssistant returns the server settings that configure the test's assistant.
 func loadAssistant(url string, streams int) []string {
 	const at = "assistants." + features.AssistantName
 	return []string{at + ".url=" + url + "/v1", at + ".model=" + fake.Model, fmt.Sprint(at, ".max_streams=", streams)}

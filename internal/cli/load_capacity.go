@@ -14,56 +14,58 @@ import (
 	"kith/loadtest/slo"
 )
 
-// LoadCapacityCmd finds the highest rate at which an objective holds.
+// LoadCapacityCmd finds the highest message rate that meets an SLO.
 type LoadCapacityCmd struct{ scenarioArgs }
 
-// Help is what `kith load capacity --help` says below its first line.
+// Help returns the detailed help for `kith load capacity`.
 func (LoadCapacityCmd) Help() string {
 	return `Examples:
 
   kith load capacity direct --spawn --slo 'p99<50ms,lost=0' --duration 5s
   kith load capacity mine.toml --spawn
 
-It runs the scenario as an open loop, first at its rate, then at others, until a rate that holds is within 5 % of one that
-does not. A rate also misses if the server takes less than 95 % of it, and it has to miss twice. With --spawn each run has a
-new server. The report is that of the highest rate that has held.`
+Runs the scenario in an open loop at different rates, starting with its own, until the highest passing rate is
+within 5% of the lowest failing rate. A run fails if it misses the SLO or sustains less than 95% of the target
+rate. A rate must fail twice to count as failed. With --spawn, each run uses a new server. The report covers
+the highest passing rate.`
 }
 
-// Run measures.
+// Run implements `kith load capacity`.
 func (c *LoadCapacityCmd) Run() error { return c.run(findCapacity) }
 
 const (
-	// firstRate is where a search begins for a scenario that has no rate.
+	// firstRate is the starting rate, in messages per second, if the scenario does not set one.
 	firstRate = 1000
-	// sustained is the part of a rate that the server must keep up with. A short run with a generous objective holds also while a queue grows.
+	// sustained is the fraction of the target rate that the server must achieve. Without this check, a
+	// short run could meet a lenient SLO while a backlog builds up.
 	sustained = 0.95
 )
 
-// findCapacity is a runner.
+// findCapacity is a runner that searches for the highest rate that meets the plan's SLO.
 func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error) {
 	switch {
 	case plan.InFlight == 0 || plan.Codec == nil:
-		return nil, usage(fmt.Sprintf("the load %s has no open loop, so it has no rate to find", plan.Kind))
+		return nil, usage(fmt.Sprintf("the %s test has no open loop, so it does not support a capacity search", plan.Kind))
 	case plan.Objective == nil:
-		return nil, usage("say what must hold, as in --slo 'p99<50ms,lost=0'")
+		return nil, usage("specify an SLO, such as --slo 'p99<50ms,lost=0'")
 	}
 	plan.Rate, plan.Hasty = cmp.Or(plan.Rate, firstRate), true
 	fmt.Fprintf(out, "kith load capacity %v for %v\n", plan, plan.Objective)
 	var best *loadtest.Report
-	var limit error // why the last rate that has missed did so
+	var limit error // why the most recent failing rate failed
 	held, missed, err := slo.Highest(plan.Rate, loadtest.MaxRate, func(rate int) (bool, error) {
 		plan.Rate = rate
 		report, err := run(ctx, plan)
 		if err == nil && *report.Rate < sustained*float64(rate)-1 { // The measurement may end before the last message.
-			err = exit.Errorf(exit.Missed, "the server has taken only %s messages a second", result.Number(*report.Rate))
+			err = exit.Errorf(exit.Missed, "the server sustained only %s messages per second", result.Number(*report.Rate))
 		}
 		switch code := exit.Of(err); {
 		case code == exit.Held:
 			best = report
 		case code == exit.Missed, code == exit.Process, code == exit.Refused, errors.Is(err, loadtest.ErrStoppedServing):
-			limit = err // A server may refuse what is too much for it, or end connections.
+			limit = err // An overloaded server may reject requests or drop connections.
 		default:
-			return false, fmt.Errorf("at %d messages a second: %w", rate, err)
+			return false, fmt.Errorf("at %d messages per second: %w", rate, err)
 		}
 		fmt.Fprintf(out, "  %9s/s  %s\n", result.Number(float64(rate)), trialLine(report, err, plan.Objective))
 		return err == nil, nil
@@ -72,26 +74,26 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	case err != nil:
 		return nil, err
 	case held == 0:
-		return nil, fmt.Errorf("no rate holds, not even one message a second: %w", limit)
+		return nil, fmt.Errorf("the SLO was not met even at 1 message per second: %w", limit)
 	case exit.Of(limit) == exit.Process || missed == 0:
-		best.Warnings = append(best.Warnings, "The limit was the load process, not the server, whose capacity may be higher.")
+		best.Warnings = append(best.Warnings, "The load generator was the bottleneck, so the server's capacity may be higher.")
 	}
-	best.More.Row("capacity", result.Gain("capacity", "holds at", float64(held), result.PerSecond).AsHeadline("capacity"))
+	best.More.Row("capacity", result.Gain("capacity", "passes at", float64(held), result.PerSecond).AsHeadline("capacity"))
 	if missed != 0 {
-		best.More.Row("capacity", result.Fact("capacity_missed", "not at", float64(missed), result.PerSecond))
+		best.More.Row("capacity", result.Fact("capacity_missed", "fails at", float64(missed), result.PerSecond))
 	}
 	return best, nil
 }
 
-// trialLine says how one rate has done.
+// trialLine summarizes the result of one run.
 func trialLine(report *loadtest.Report, err error, objective slo.Objective) string {
 	if err != nil {
-		return "no: " + err.Error()
+		return "fail: " + err.Error()
 	}
 	var cells []string
 	for _, term := range objective {
-		f, _ := report.Figures().Find(term.Figure) // The objective would not hold without it.
+		f, _ := report.Figures().Find(term.Figure) // The SLO was met, so the metric exists.
 		cells = append(cells, f.Name+" "+f.Text())
 	}
-	return "holds: " + strings.Join(cells, ", ")
+	return "pass: " + strings.Join(cells, ", ")
 }

@@ -10,12 +10,12 @@ import (
 	"kith/loadtest/exit"
 )
 
-// LoadCompareCmd hands over to the program of bench/peers, which knows the other servers and has all flags.
+// LoadCompareCmd delegates to kith-compare (bench/peers), which implements the comparison and its flags.
 type LoadCompareCmd struct {
-	Flags []string `arg:"" optional:"" help:"The flags of kith-compare."`
+	Flags []string `arg:"" optional:"" help:"Flags to pass to kith-compare."`
 }
 
-// Help is what `kith load compare --help` says below its first line.
+// Help returns the detailed help for `kith load compare`.
 func (LoadCompareCmd) Help() string {
 	return `Examples:
 
@@ -23,15 +23,15 @@ func (LoadCompareCmd) Help() string {
   kith load compare --servers kith,nats,echo --loads direct-8 --rounds 1`
 }
 
-// Run replaces this process, so that signals and the exit code are those of the comparison.
+// Run replaces this process with kith-compare, which then receives signals and sets the exit code.
 func (c *LoadCompareCmd) Run() error {
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("locate the kith executable: %w", err)
 	}
 	program, err := exec.LookPath(filepath.Join(filepath.Dir(self), "kith-compare"))
 	if err != nil {
-		return exit.Errorf(exit.Machine, "a comparison needs the program kith-compare in %s; `make compare` in the repository builds and runs it", filepath.Dir(self))
+		return exit.Errorf(exit.Machine, "kith-compare was not found in %s; run `make compare` in the repository to build and run it", filepath.Dir(self))
 	}
 	err = syscall.Exec(program, append([]string{program, "--kith", self}, c.Flags...), os.Environ())
 	return exit.Errorf(exit.Machine, "run %s: %w", program, err)

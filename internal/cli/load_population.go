@@ -7,66 +7,69 @@ import (
 	"kith/loadtest"
 )
 
-// LoadConnectCmd measures logins.
+// LoadConnectCmd measures connection setup and recovery.
 type LoadConnectCmd struct {
 	loadFlags
 	protocolFlag
-	Users   int           `default:"2000" help:"Number of users who return with their conversations. As many have none."`
-	Dialogs int           `default:"50" help:"Number of direct conversations of each who returns."`
-	Rounds  int           `default:"3" help:"How often all log in after a restart, and then soon again."`
-	Warmup  time.Duration `default:"1s" help:"Pause before and after the logins. What the server does in the one after them counts."`
+	Users   int           `default:"2000" help:"Number of users with conversations to recover. An equal number connect without any."`
+	Dialogs int           `default:"50" help:"Number of direct conversations per returning user."`
+	Rounds  int           `default:"3" help:"Number of rounds. In each round, all users connect after a restart and then reconnect."`
+	Warmup  time.Duration `default:"1s" help:"Pause before and after connecting. Server work during the second pause is included in the result."`
 }
 
-// Help is what `kith load connect --help` says below its first line.
+// Help returns the detailed help for `kith load connect`.
 func (LoadConnectCmd) Help() string {
 	return `Examples:
 
   kith load connect --spawn
   kith load connect --spawn --tls --dialogs 200
 
-People and conversations are made first, and are not measured. A login includes the connection, the token, and the reply with
-all positions. With --spawn each round begins with a restart. A conversation that is not recovered sets the exit code to 1.
---profile FILE adds a round, and writes FILE.login and FILE.return.`
+Users and conversations are created before the measurement. Each login covers connecting, authenticating and
+receiving the positions of all conversations. With --spawn, the server restarts before each round. The exit
+code is 1 if a conversation is not recovered. --profile FILE adds a round and writes FILE.login and
+FILE.return.`
 }
 
-// Run measures.
+// Run implements `kith load connect`.
 func (c *LoadConnectCmd) Run() error {
 	if c.Rounds < 1 || c.Warmup < 0 {
-		return usage("--rounds must be at least 1, and --warmup not negative")
+		return usage("--rounds must be at least 1, and --warmup must not be negative")
 	}
 	plan := loadtest.Plan{Kind: "connect", Users: c.Users, Dialogs: c.Dialogs, Rounds: c.Rounds, Warmup: c.Warmup, Codec: c.codec()}
 	return c.measure(plan, 2*c.Users, loadtest.Connect)
 }
 
-// openPlan is plan for the loads that have no closed loop: there, senders would wait for those who are away.
+// openPlan is like plan, but requires an open loop. In a closed loop, senders would block on offline
+// recipients.
 func (f messageFlags) openPlan(kind string, away time.Duration) (loadtest.Plan, error) {
 	plan, err := f.plan(kind)
 	if plan.Away = away; err == nil && (f.Rate < 1 || away < 0) {
-		return plan, usage(fmt.Sprintf("--rate must be at least 1, because the load %s has no closed loop, and --away not negative", kind))
+		return plan, usage(fmt.Sprintf("--rate must be at least 1 because the %s test has no closed loop, and --away must not be negative", kind))
 	}
 	return plan, err
 }
 
-// LoadStormCmd measures how people come back after they were all cut off.
+// LoadStormCmd measures recovery after many users disconnect and reconnect at once.
 type LoadStormCmd struct {
 	loadFlags
 	messageFlags
-	Users      int           `default:"10000" help:"Number of users who are cut off. Each four have a group with one more, who stays and writes."`
-	Bystanders int           `default:"400" help:"Number of users who stay, and write to each other in pairs."`
-	Away       time.Duration `default:"5s" help:"Time after which all come back at once."`
+	Users      int           `default:"10000" help:"Number of users to disconnect. Each group has four of them, plus one sender who stays connected."`
+	Bystanders int           `default:"400" help:"Number of users who stay connected and exchange direct messages."`
+	Away       time.Duration `default:"5s" help:"Time until all disconnected users reconnect."`
 }
 
-// Help is what `kith load storm --help` says below its first line.
+// Help returns the detailed help for `kith load storm`.
 func (LoadStormCmd) Help() string {
 	return `Examples:
 
   kith load storm --spawn --slo 'all_back<10s,p99<1s'
 
-The connections are reset when the measurement begins, which lasts at least until all are back. Half of the messages go to the
-groups, and must be recovered. The other half are those of the bystanders, and the latencies are theirs.`
+Connections are reset at the start of the measurement, which continues at least until all users have
+reconnected. Half of the messages go to the disconnected users' groups and must be recovered. The other half
+go between bystanders and provide the reported latencies.`
 }
 
-// Run measures.
+// Run implements `kith load storm`.
 func (c *LoadStormCmd) Run() error {
 	plan, err := c.openPlan("storm", c.Away)
 	if err != nil {
@@ -76,13 +79,13 @@ func (c *LoadStormCmd) Run() error {
 	return c.measure(plan, loadtest.StormConnections(plan), loadtest.Storm)
 }
 
-// churnFlags are the flags of the loads whose users disconnect and reconnect.
+// churnFlags are shared by the load tests whose users disconnect and reconnect.
 type churnFlags struct {
 	loadFlags
 	messageFlags
 	Users int           `default:"2000" help:"Number of users."`
-	Churn int           `default:"100" help:"Number of people who leave each second. As many come back."`
-	Away  time.Duration `default:"2s" help:"How long each stays away."`
+	Churn int           `default:"100" help:"Number of users who disconnect per second. The same number reconnect."`
+	Away  time.Duration `default:"2s" help:"How long each user stays offline."`
 }
 
 func (f churnFlags) churnPlan(kind string) (loadtest.Plan, error) {
@@ -94,20 +97,21 @@ func (f churnFlags) churnPlan(kind string) (loadtest.Plan, error) {
 	return plan, err
 }
 
-// LoadChurnCmd measures pairs while people come and go.
+// LoadChurnCmd measures direct messaging while users disconnect and reconnect.
 type LoadChurnCmd struct{ churnFlags }
 
-// Help is what `kith load churn --help` says below its first line.
+// Help returns the detailed help for `kith load churn`.
 func (LoadChurnCmd) Help() string {
 	return `Examples:
 
   kith load churn --spawn --churn 500 --away 1s
 
-People write to each other in pairs, also to those who are away. What somebody has missed has no latency, but it must be
-recovered: back_p99 is the time from their wish to connect until they have all of it.`
+Pairs of users exchange messages, even while the recipient is offline. Missed messages must be recovered, but
+are excluded from the latency results. back_p99 measures the time from a scheduled reconnect until all missed
+messages have arrived.`
 }
 
-// Run measures.
+// Run implements `kith load churn`.
 func (c *LoadChurnCmd) Run() error {
 	plan, err := c.churnPlan("churn")
 	if err != nil {
@@ -116,29 +120,30 @@ func (c *LoadChurnCmd) Run() error {
 	return c.measure(plan, c.Users, loadtest.Churn)
 }
 
-// LoadDayCmd measures the mixed day of a town.
+// LoadDayCmd measures a mixed workload that models everyday use.
 type LoadDayCmd struct {
 	churnFlags
-	Members int     `default:"200" help:"Number of members of the largest groups."`
-	Reads   float64 `default:"1.5" help:"For each message, how often somebody marks a conversation as read."`
-	Typing  float64 `default:"1" help:"For each message, how often somebody types."`
-	History float64 `default:"0.1" help:"For each message, how often somebody loads a page of history."`
+	Members int     `default:"200" help:"Number of members in the largest groups."`
+	Reads   float64 `default:"1.5" help:"Read receipts per message sent."`
+	Typing  float64 `default:"1" help:"Typing indicators per message sent."`
+	History float64 `default:"0.1" help:"History page loads per message sent."`
 }
 
-// Help is what `kith load day --help` says below its first line.
+// Help returns the detailed help for `kith load day`.
 func (LoadDayCmd) Help() string {
 	return `Examples:
 
   kith load day --spawn --users 5000 --duration 1m
 
-Everybody has four direct conversations, and groups of 5, 25 and --members, on one connection. These get 60, 25, 12 and 3 % of
-the messages, whose texts have from half to twice --size. The server's CPU for a message includes all else that people do.`
+Each user has one connection, four direct conversations, and groups in three sizes. Direct conversations get
+60% of the messages, groups of 5 get 25%, groups of 25 get 12%, and groups of --members get 3%. Message sizes
+range from half to twice --size. The reported CPU time per message includes all other activity.`
 }
 
-// maxPerMessage bounds the other calls of one kind for each message of a day.
+// maxPerMessage is the upper limit for --reads, --typing and --history.
 const maxPerMessage = 100
 
-// Run measures.
+// Run implements `kith load day`.
 func (c *LoadDayCmd) Run() error {
 	plan, err := c.churnPlan("day")
 	if err != nil {

@@ -14,25 +14,25 @@ import (
 	"kith/loadtest/slo"
 )
 
-// reportFlags say what must hold, and where the result goes. Every load has them.
+// reportFlags set the SLO and the output files. Every load test embeds them.
 type reportFlags struct {
-	SLO  string `name:"slo" placeholder:"TERMS" help:"What must hold, or the exit code is 7, such as 'p99<50ms,lost=0'. It can name every figure that --json lists."`
-	JSON string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
+	SLO  string `name:"slo" placeholder:"TERMS" help:"Pass criteria, such as 'p99<50ms,lost=0', using any metric in the --json output. The exit code is 7 if they are not met."`
+	JSON string `name:"json" placeholder:"FILE" help:"Also write the report as JSON. Use - for standard output."`
 	outputFlags
-	NoProgress bool `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
+	NoProgress bool `name:"no-progress" help:"Hide the progress display."`
 
-	instead runner           // of running the plan once; may be nil
-	flags   []result.Setting // of the command, for its result
-	store   string           // a folder on the disk of the store, if the load makes one
+	instead runner           // replaces runOnce if not nil
+	flags   []result.Setting // the command's flags, recorded in the result
+	store   string           // a directory on the store's disk, if the test creates a store
 }
 
-// A planRun carries out a plan, from finding or starting the server to stopping it.
+// A planRun runs a plan once, including starting and stopping the server if necessary.
 type planRun func(context.Context, loadtest.Plan) (*loadtest.Report, error)
 
-// A runner does something with a plan and its run. It tells people about it on out.
+// A runner calls run one or more times and prints its progress to out.
 type runner func(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error)
 
-// reporting lets `kith load run` reach these flags in any command.
+// reporting gives `kith load run` access to these flags in any command that embeds them.
 func (c *reportFlags) reporting() *reportFlags { return c }
 
 // report prints the plan, runs it, and prints the results.
@@ -62,7 +62,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	case err == nil || ExitCode(err) == exitUsage:
 		return err
 	}
-	failure := plan.Failure(err, c.flags) // Else a script would take the files of an earlier run for those of this one.
+	failure := plan.Failure(err, c.flags) // Overwrite old results so that scripts do not read stale data.
 	return errors.Join(err, writeResult(c.JSON, func(out io.Writer) error { return result.WriteJSON(out, failure) }), c.outputFlags.write(failure))
 }
 
@@ -73,13 +73,12 @@ func runOnce(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun
 	return run(ctx, plan)
 }
 
-// isTerminal reports whether a file is a terminal.
 func isTerminal(f *os.File) bool {
 	info, err := f.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// recorded runs a plan once, and adds to its report what has happened meanwhile, the flags and the machine.
+// recorded runs a plan once and adds the time series, flags and machine details to its report.
 func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun) (*loadtest.Report, error) {
 	p.Progress = &loadtest.Progress{Recorder: loadtest.Record()}
 	if !c.NoProgress && isTerminal(os.Stderr) {
@@ -92,7 +91,7 @@ func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun
 	return report, err
 }
 
-// write writes the files that the flags ask for.
+// write saves the report in the formats selected by --json, --csv and --html.
 func (c *reportFlags) write(report *loadtest.Report) error {
 	return errors.Join(writeResult(c.JSON, report.WriteJSON), c.outputFlags.write(report.Result()))
 }

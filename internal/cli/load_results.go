@@ -19,8 +19,8 @@ import (
 
 // outputFlags name the CSV and HTML files to write a result to.
 type outputFlags struct {
-	CSV  string `name:"csv" placeholder:"FILE" help:"Also write the figures, the parameters and each second as CSV; - is standard output."`
-	HTML string `name:"html" placeholder:"FILE" help:"Also write a page with plots, as one file that needs no network; - is standard output."`
+	CSV  string `name:"csv" placeholder:"FILE" help:"Also write the metrics, parameters and per-second samples as CSV. Use - for standard output."`
+	HTML string `name:"html" placeholder:"FILE" help:"Also write a self-contained HTML report with charts. Use - for standard output."`
 }
 
 func (f outputFlags) write(r *result.Result) error {
@@ -29,18 +29,18 @@ func (f outputFlags) write(r *result.Result) error {
 
 // LoadShowCmd shows a saved result.
 type LoadShowCmd struct {
-	File string `arg:"" help:"A result, as --json has written it."`
+	File string `arg:"" help:"Result file written by --json."`
 	outputFlags
 }
 
-// Help is what `kith load show --help` says below its first line.
+// Help returns the detailed help for `kith load show`.
 func (LoadShowCmd) Help() string {
 	return `Examples:
 
   kith load show direct.json --html direct.html`
 }
 
-// Run shows it.
+// Run implements `kith load show`.
 func (c *LoadShowCmd) Run() error {
 	r, err := result.Read(c.File)
 	if err != nil {
@@ -56,22 +56,23 @@ func (c *LoadShowCmd) Run() error {
 
 // LoadDiffCmd compares two saved results.
 type LoadDiffCmd struct {
-	A    string `arg:"" help:"The earlier result, as --json has written it."`
-	B    string `arg:"" help:"The result that is compared with it."`
-	HTML string `name:"html" placeholder:"FILE" help:"Also write a page with plots of both; - is standard output."`
+	A    string `arg:"" help:"Baseline result file written by --json."`
+	B    string `arg:"" help:"Result file to compare with the baseline."`
+	HTML string `name:"html" placeholder:"FILE" help:"Also write an HTML report with charts of both runs. Use - for standard output."`
 }
 
-// Help is what `kith load diff --help` says below its first line.
+// Help returns the detailed help for `kith load diff`.
 func (LoadDiffCmd) Help() string {
 	return `Examples:
 
   kith load diff before.json after.json --html diff.html
 
-It shows each figure of both runs, whether B is better or worse, and which parameters, versions and limits differ. The exit code is 0
-whichever is better, and 10 for a file that is cut off, has another format, or is from a run that failed.`
+Shows the metrics of both runs, whether B is better or worse, and any differences in parameters, versions and
+limits. The exit code is 0 regardless of which run is better, or 10 if a file is truncated, has an unsupported
+format, or comes from a failed run.`
 }
 
-// Run compares them.
+// Run implements `kith load diff`.
 func (c *LoadDiffCmd) Run() error {
 	a, err := result.Read(c.A)
 	if err != nil {
@@ -89,14 +90,15 @@ func (c *LoadDiffCmd) Run() error {
 	return errors.Join(d.WriteTable(out, isColourful(out)), writeResult(c.HTML, func(out io.Writer) error { return htmlreport.WriteDiff(out, d) }))
 }
 
-// prepareResults checks that files can be written, so that no long run is made for nothing, and that none replaces another or one that
-// is read. It returns where the text for people goes: not to standard output, if a file does.
+// prepareResults checks, before a long run starts, that the output files are writable and do not overwrite
+// each other or the inputs in read. It returns the stream for human-readable output: stderr if one of the
+// files is "-", otherwise stdout.
 func prepareResults(read []string, files ...string) (out *os.File, _ error) {
 	out = os.Stdout
 	files = slices.DeleteFunc(files, func(file string) bool { return file == "" })
 	for i, file := range files {
 		if slices.ContainsFunc(slices.Concat(read, files[:i]), func(other string) bool { return isSameFile(file, other) }) {
-			return nil, usage(fmt.Sprintf("%s is named twice; each result needs a file of its own", file))
+			return nil, usage(fmt.Sprintf("%s is specified twice; use a separate file for each result", file))
 		}
 		if file == "-" {
 			out = os.Stderr
@@ -108,14 +110,15 @@ func prepareResults(read []string, files ...string) (out *os.File, _ error) {
 }
 
 func isSameFile(a, b string) bool {
-	one, _ := os.Stat(a)   // Without it, SameFile is false.
-	other, _ := os.Stat(b) // Likewise.
-	a, _ = filepath.Abs(a) // If it fails, the file cannot be written either.
-	b, _ = filepath.Abs(b) // Likewise.
+	one, _ := os.Stat(a)   // SameFile returns false for a nil FileInfo.
+	other, _ := os.Stat(b) // Same as above.
+	a, _ = filepath.Abs(a) // If Abs fails, writing the file fails too.
+	b, _ = filepath.Abs(b) // Same as above.
 	return a == b || os.SameFile(one, other)
 }
 
-// checkWritable leaves a file as it is. It does not open a pipe, whose reader would take that for the end.
+// checkWritable checks that file can be written, without changing it. It skips pipes, because opening and
+// closing a pipe would send EOF to its reader.
 func checkWritable(file string) error {
 	info, err := os.Lstat(file)
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
@@ -131,7 +134,7 @@ func checkWritable(file string) error {
 	return f.Close()
 }
 
-// resultMode is that of a new result file, before the umask. A result has no secrets.
+// resultMode is the mode of new result files, before the umask. Results contain no secrets.
 const resultMode = 0o666
 
 // writeResult writes a file, unless its name is empty.
@@ -154,7 +157,8 @@ func writeResult(file string, write func(io.Writer) error) error {
 
 func isColourful(f *os.File) bool { return isTerminal(f) && os.Getenv("NO_COLOR") == "" }
 
-// AfterApply is a hook of kong. It notes the flags of the load, also those with their defaults, so that a result states any that is added.
+// AfterApply is a kong hook that records the test's flags, including defaults, for the result file. New
+// flags are therefore recorded automatically.
 func (c *reportFlags) AfterApply(parsed *kong.Context) error {
 	c.flags = nil
 	for _, f := range slices.Concat(parsed.Selected().Positional, flagValues(parsed.Selected())) {
@@ -175,7 +179,7 @@ func flagValues(command *kong.Node) (all []*kong.Value) {
 	return all
 }
 
-// flagValueText returns the value of a flag for a result, or nothing if it has none.
+// flagValueText formats a flag's value for the result file. It returns "" for an unset flag.
 func flagValueText(f *kong.Value) string {
 	switch value := f.Target.Interface().(type) {
 	case bool:
@@ -183,7 +187,7 @@ func flagValueText(f *kong.Value) string {
 	case []string:
 		var all []string
 		for _, one := range value {
-			if f.Name == "set" { // A value may be a secret, and people publish results.
+			if f.Name == "set" { // Omit values, which may be secret: results are often published.
 				one, _, _ = strings.Cut(one, "=")
 			}
 			all = append(all, one)

@@ -15,29 +15,29 @@ import (
 	"kith/loadtest/scenarios"
 )
 
-// scenarioArgs name a scenario, and flags of its load.
+// scenarioArgs select a scenario and override its flags.
 type scenarioArgs struct {
-	Scenario string   `arg:"" help:"A file, or the name of a built-in scenario."`
-	Flags    []string `arg:"" optional:"" passthrough:"" help:"Flags of its load, such as --spawn. They win over the file."`
+	Scenario string   `arg:"" help:"Scenario file, or the name of a built-in scenario."`
+	Flags    []string `arg:"" optional:"" passthrough:"" help:"Flags for the scenario's load test, such as --spawn. They override the file."`
 }
 
 // LoadRunCmd runs a scenario.
 type LoadRunCmd struct{ scenarioArgs }
 
-// Help is what `kith load run --help` says below its first line.
+// Help returns the detailed help for `kith load run`.
 func (LoadRunCmd) Help() string {
 	return `Examples:
 
   kith load run storm --spawn
   kith load run mine.toml --addr 10.0.0.1:8000 --duration 5m --json mine.json
 
-kith load scenarios lists those that are built in, and kith load scenarios direct explains a file line by line.`
+Run kith load scenarios to list the built-in scenarios, or kith load scenarios direct for a commented example.`
 }
 
-// Run measures.
+// Run implements `kith load run`.
 func (c *LoadRunCmd) Run() error { return c.run(nil) }
 
-// run runs the scenario's load, or something else with its plan.
+// run runs the scenario's load test. If instead is not nil, it replaces the default runner.
 func (c scenarioArgs) run(instead runner) error {
 	s, err := scenarios.Read(c.Scenario)
 	if err != nil {
@@ -60,7 +60,7 @@ func (c scenarioArgs) run(instead runner) error {
 	return err
 }
 
-// reportingOf returns the flags of a command for its report, or nil if it is no load.
+// reportingOf returns a command's reportFlags, or nil if the command is not a load test.
 func reportingOf(command *kong.Node) *reportFlags {
 	if load, ok := command.Target.Addr().Interface().(interface{ reporting() *reportFlags }); ok {
 		return load.reporting()
@@ -68,7 +68,7 @@ func reportingOf(command *kong.Node) *reportFlags {
 	return nil
 }
 
-// scenarioFlags returns the command line of a scenario, with more flags at its end.
+// scenarioFlags converts a scenario to command-line arguments and appends more.
 func scenarioFlags(parser *kong.Kong, s *scenarios.Scenario, more []string) (args []string, _ error) {
 	loads := map[string]*kong.Node{}
 	for _, command := range parser.Model.Children {
@@ -78,7 +78,7 @@ func scenarioFlags(parser *kong.Kong, s *scenarios.Scenario, more []string) (arg
 	}
 	load := loads[s.Load]
 	if load == nil {
-		return nil, fmt.Errorf("there is no load %q; there are %s", s.Load, strings.Join(slices.Sorted(maps.Keys(loads)), ", "))
+		return nil, fmt.Errorf("unknown load test %q; use one of %s", s.Load, strings.Join(slices.Sorted(maps.Keys(loads)), ", "))
 	}
 	args = []string{s.Load}
 	for _, key := range slices.Sorted(maps.Keys(s.Values)) {
@@ -91,7 +91,7 @@ func scenarioFlags(parser *kong.Kong, s *scenarios.Scenario, more []string) (arg
 		}
 		args = append(args, arg)
 	}
-	if flagOf(load, "spawn") == nil { // It always starts its server. So one command line runs every scenario.
+	if flagOf(load, "spawn") == nil { // This test always starts a server. Ignore --spawn so that it works with every scenario.
 		more = slices.DeleteFunc(slices.Clone(more), func(arg string) bool { return arg == "--spawn" })
 	}
 	return append(args, more...), nil
@@ -104,7 +104,7 @@ func flagOf(command *kong.Node, name string) *kong.Flag {
 	return nil
 }
 
-// checkKey returns an error unless a scenario for a load may have a key.
+// checkKey returns an error if key is not allowed in a scenario for the given load test.
 func checkKey(load *kong.Node, key string) error {
 	var keys []string
 	for _, f := range load.Flags {
@@ -116,13 +116,14 @@ func checkKey(load *kong.Node, key string) error {
 	case slices.Contains(keys, key):
 		return nil
 	case flagOf(load, key) != nil:
-		return fmt.Errorf("%s belongs on the command line, as --%s: a scenario says neither which server is measured nor where the report goes", key, key)
+		return fmt.Errorf("%s belongs on the command line, as --%s; a scenario cannot set the target server or output files", key, key)
 	}
-	return fmt.Errorf("the key %q is unknown; the load %s has %s", key, load.Name, strings.Join(keys, ", "))
+	return fmt.Errorf("unknown key %q; the %s test accepts %s", key, load.Name, strings.Join(keys, ", "))
 }
 
-// describesLoad reports whether a flag may be in a scenario. Texts may not, unless they are a choice, a size or the objective: so a
-// file from somebody else names no address and overwrites nothing, whichever flags are added.
+// describesLoad reports whether a scenario file may set a flag. String flags are excluded, except for
+// enums, sizes and the SLO. An untrusted scenario therefore cannot choose a server or overwrite a file,
+// even through flags added later.
 func describesLoad(f *kong.Flag) bool {
 	switch f.Target.Interface().(type) {
 	case string, []string:
@@ -133,10 +134,10 @@ func describesLoad(f *kong.Flag) bool {
 
 // LoadScenariosCmd shows the built-in scenarios.
 type LoadScenariosCmd struct {
-	Name string `arg:"" optional:"" help:"Print the file of this one."`
+	Name string `arg:"" optional:"" help:"Scenario to print. Default: list all scenarios."`
 }
 
-// Help is what `kith load scenarios --help` says below its first line.
+// Help returns the detailed help for `kith load scenarios`.
 func (LoadScenariosCmd) Help() string {
 	return `Examples:
 
@@ -144,7 +145,7 @@ func (LoadScenariosCmd) Help() string {
   kith load scenarios direct > mine.toml`
 }
 
-// Run prints them.
+// Run implements `kith load scenarios`.
 func (c *LoadScenariosCmd) Run() error {
 	if c.Name != "" {
 		s, err := scenarios.Read(c.Name)

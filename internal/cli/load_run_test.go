@@ -69,7 +69,7 @@ func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
 		code exit.Code
 		says string
 	}{
-		{"load = 'direct'\npeople = 4", exit.Usage, `the key "people" is unknown; the load direct has `},
+		{"load = 'direct'\npeople = 4", exit.Usage, `unknown key "people"; the direct test accepts `},
 		{"load = 'direct'\nusers = 'many'", exit.Usage, `users cannot be "many"`},
 		{"load = 'direct'\nduration = 10", exit.Usage, `duration cannot be "10"`},
 		{"load = 'direct'\n\nduration = 10s", exit.Usage, "line 3"},
@@ -78,7 +78,7 @@ func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
 		{"load = 'direct'\n[people]\nusers = 2", exit.Usage, "no tables"},
 		{"load = 'direct'\njson = 'report'", exit.Usage, "json belongs on the command line"},
 		{"load = 'direct'\naddr = 'example.org:80'", exit.Usage, "addr belongs on the command line"},
-		{"load = 'run'", exit.Usage, `there is no load "run"`},
+		{"load = 'run'", exit.Usage, `unknown load test "run"`},
 		{"load = 'storm'\nrate = 0", exit.Usage, "no closed loop"},
 		{"", exit.Usage, "which load"},
 		{"load = 'direct'\nusers = 100000000", exit.Machine, "descriptors"},

@@ -18,20 +18,20 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// processFlags are the flags of the loads that several processes can carry out together.
+// processFlags are shared by the load tests that can be split across processes.
 type processFlags struct {
-	Processes int      `placeholder:"N" help:"Spread the users over N load processes on this machine, each of which can make 19,000 connections."`
-	Workers   []string `name:"worker" sep:"none" placeholder:"COMMAND" help:"One more load process, started by a command that runs kith, such as 'ssh load1 kith'. It must reach the server at --addr. Can be repeated."`
+	Processes int      `placeholder:"N" help:"Spread users across N local load processes. Each process supports 19,000 connections."`
+	Workers   []string `name:"worker" sep:"none" placeholder:"COMMAND" help:"Command that runs kith as an additional load process, such as 'ssh load1 kith'. It must be able to reach --addr. Can be repeated."`
 }
 
-// processes returns the commands that start them, or nil if this process does it alone.
+// processes returns the commands that start the workers, or nil if the test runs in this process.
 func (f processFlags) processes(c *loadFlags) (all loadtest.Processes, _ error) {
 	if f.Processes < 0 || f.Processes > loadtest.MaxProcesses-len(f.Workers) {
-		return nil, usage(fmt.Sprintf("a load can have from 1 to %d processes", loadtest.MaxProcesses))
+		return nil, usage(fmt.Sprintf("a load test can use from 1 to %d processes", loadtest.MaxProcesses))
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program: %w", err)
+		return nil, fmt.Errorf("locate the kith executable: %w", err)
 	}
 	for range f.Processes {
 		all = append(all, []string{program, "load", "worker"})
@@ -46,25 +46,25 @@ func (f processFlags) processes(c *loadFlags) (all loadtest.Processes, _ error) 
 	return all, nil
 }
 
-// LoadWorkerCmd is one of several load processes.
+// LoadWorkerCmd runs one worker of a multi-process load test.
 type LoadWorkerCmd struct{}
 
-// Run follows the orders on standard input until it ends.
+// Run executes the coordinator's commands from standard input until EOF.
 func (*LoadWorkerCmd) Run() error {
 	return loadtest.Work(context.Background(), os.Stdin, os.Stdout, time.Now)
 }
 
-// LoadSocketsCmd holds as many sockets as it can.
+// LoadSocketsCmd measures the cost of holding as many idle connections as possible.
 type LoadSocketsCmd struct {
 	loadFlags
 	processFlags
-	Connections int           `placeholder:"N" help:"Number of connections, each of another user. Default with --spawn: as many as the limit of open files allows the nodes."`
-	Nodes       int           `default:"1" help:"Number of server processes that --spawn starts as a cluster. All listen at one address."`
-	Warmup      time.Duration `default:"10s" help:"Pause before the memory is read, after the first third and after all."`
-	Duration    time.Duration `default:"50s" help:"How long all are held after that, to measure the CPU time of silence. It should span some pings."`
+	Connections int           `placeholder:"N" help:"Number of connections, one per user. Default with --spawn: the most that the open file limit allows."`
+	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. They share one listen address."`
+	Warmup      time.Duration `default:"10s" help:"Time to wait before each memory reading (at one third of the connections, and at all of them)."`
+	Duration    time.Duration `default:"50s" help:"How long to hold the connections to measure idle CPU usage. This should cover several ping intervals."`
 }
 
-// Help is what `kith load sockets --help` says below its first line.
+// Help returns the detailed help for `kith load sockets`.
 func (LoadSocketsCmd) Help() string {
 	return `Examples:
 
@@ -72,23 +72,25 @@ func (LoadSocketsCmd) Help() string {
   kith load sockets --spawn --nodes 8
   kith load sockets --addr 10.0.0.1:8000 --connections 38000 --worker 'ssh load1 kith' --worker 'ssh load2 kith'
 
-It starts as many load processes as it needs. The report has the memory of a socket in the server and, with --spawn, in the kernel,
-and what a million would need. A connection that ends, or one of a sample that gets no message in the end, fails the load.`
+Starts as many load processes as needed. The report shows server memory per connection, kernel memory per
+connection (with --spawn), and a projection for 1 million connections. The test fails if a connection drops or
+a sampled connection does not receive the final message.`
 }
 
-// Run measures.
+// Run implements `kith load sockets`.
 func (c *LoadSocketsCmd) Run() error {
 	switch {
 	case c.Nodes < 1 || c.Nodes > loadtest.MaxFleet || c.Nodes > 1 && !c.Spawn:
 		return usage(fmt.Sprintf("--nodes must be from 1 to %d, and needs --spawn", loadtest.MaxFleet))
 	case c.Connections < 0 || c.Connections == 0 && !c.Spawn:
-		return usage("--connections must be at least 1; it can be left out only with --spawn")
+		return usage("--connections must be at least 1; it is optional only with --spawn")
 	case c.Duration < time.Second || c.Warmup < 0:
-		return usage("--duration must be at least 1s, and --warmup not negative")
+		return usage("--duration must be at least 1s, and --warmup must not be negative")
 	}
 	var set []string
 	if c.Nodes > 1 {
-		// Each node stores all users. With the usual sizes, their caches would fill meanwhile, and count as the memory of sockets.
+		// Every node stores all users. Default-sized caches would grow during the test and inflate the
+		// measured memory per connection.
 		c.nodes, c.oneAddress, set = c.Nodes, true, []string{"listen.shared=true", "storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}
 	}
 	connections, perNode := c.Connections, c.Connections
@@ -99,7 +101,8 @@ func (c *LoadSocketsCmd) Run() error {
 		}
 		most := min(c.Nodes*evenShare(room, c.Nodes), loadtest.MaxProcesses*loadtest.MaxConnections)
 		if connections, perNode = cmp.Or(connections, most), room; connections > most {
-			return exit.Errorf(exit.Machine, "the limit of open files allows %d server processes %d connections: raise it (ulimit -n), or use more --nodes", c.Nodes, most)
+			return exit.Errorf(exit.Machine, "the open file limit restricts %d server processes to %d connections; raise it "+
+				"(ulimit -n) or use more --nodes", c.Nodes, most)
 		}
 	}
 	if c.Processes == 0 && c.Workers == nil {
@@ -113,12 +116,13 @@ func (c *LoadSocketsCmd) Run() error {
 	return c.measure(loadtest.Plan{Kind: "sockets", Connections: connections, Warmup: c.Warmup, Duration: c.Duration, Codec: codec}, perNode, all.Hold, set...)
 }
 
-// evenShare returns how many connections a node may get on average, if none may get more than room. The kernel picks a node by a hash.
+// evenShare returns the average number of connections per node at which no node is likely to exceed room.
+// The kernel assigns connections by hash, so the distribution is uneven.
 func evenShare(room, nodes int) int {
 	if nodes == 1 {
 		return room
 	}
-	const deviations = 4.5 // One node in 300,000 gets more.
+	const deviations = 4.5 // A node exceeds room with a probability of 1 in 300,000.
 	return room - int(deviations*math.Sqrt(float64(room)))
 }
 
@@ -134,19 +138,21 @@ func nodeCapacity(nodes int) (int, error) {
 	}
 	room, err := server.MaxConnections(cfg)
 	if room -= spareConnections; err == nil && room < 1 {
-		return 0, exit.Errorf(exit.Machine, "the limit of open files leaves a server no room for connections: raise it (ulimit -n)")
+		return 0, exit.Errorf(exit.Machine, "the open file limit is too low for the server to accept connections; raise it (ulimit -n)")
 	}
 	return room, err
 }
 
-// perNode returns how many of a load's connections each node that --spawn starts must take: all, if it can, because users change nodes.
+// perNode returns the connection limit for each spawned node. Users can fail over between nodes, so each
+// node accepts all connections if possible.
 func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
 		return connections, loadtest.CheckConnectionLimit(connections)
 	}
 	room, err := nodeCapacity(c.nodes)
 	if err == nil && connections > room*max(c.nodes, 1) {
-		return 0, exit.Errorf(exit.Machine, "the limit of open files allows each server process %d connections, which is too few for %d: raise it (ulimit -n), or use more nodes", room, connections)
+		return 0, exit.Errorf(exit.Machine, "the open file limit allows %d connections per server process, but the test "+
+			"needs %d in total; raise it (ulimit -n) or use more nodes", room, connections)
 	}
 	return min(connections, room), err
 }

@@ -10,37 +10,39 @@ import (
 	"kith/loadtest/oracle"
 )
 
-// The small server of a virtual load.
+// The size of the baseline server in `kith load virtual`.
 const fewUsers, fewSenders, fewStored = 1000, 400, 10_000
 
-// maxVirtualInFlight bounds the messages of all senders in flight: a server refuses calls when 65,536 wait for the disk.
+// maxVirtualInFlight limits in-flight messages across all senders. The server rejects calls once 65,536
+// are waiting to be committed.
 const maxVirtualInFlight = 60_000
 
-// LoadVirtualCmd measures how the cost of a message grows.
+// LoadVirtualCmd measures how the cost of a message scales with users, senders and store size.
 type LoadVirtualCmd struct {
-	Users    int    `default:"1000000" help:"Number of users of the server with many users. All are signed in. 0 leaves that server out."`
-	Senders  int    `default:"4000" help:"Number of users of the server on which all send. 0 leaves it out."`
-	Stored   int    `default:"10000000" help:"Number of messages in the large store. 0 leaves it out."`
-	Messages int    `default:"400000" help:"Number of messages of one measurement. Three are made of each kind."`
-	InFlight int    `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender. Users who take turns send so many in each."`
+	Users    int    `default:"1000000" help:"Number of signed-in users in the many-users run. Use 0 to skip that run."`
+	Senders  int    `default:"4000" help:"Number of senders in the many-senders run. Use 0 to skip that run."`
+	Stored   int    `default:"10000000" help:"Number of stored messages in the large-store run. Use 0 to skip that run."`
+	Messages int    `default:"400000" help:"Messages per measurement. Each measurement is taken 3 times."`
+	InFlight int    `name:"inflight" default:"8" help:"Maximum in-flight messages per sender. When users take turns, also the number of messages per turn."`
 	Size     int    `default:"128" help:"Length of a message's text in bytes."`
-	Entities string `default:"256MiB" help:"Bound on the memory of loaded entities. That of kith serve is an eighth of the machine's memory."`
+	Entities string `default:"256MiB" help:"Memory limit for loaded entities. For comparison, kith serve uses 1/8 of the machine's memory."`
 	inProcessFlags
 }
 
-// Help is what `kith load virtual --help` says below its first line.
+// Help returns the detailed help for `kith load virtual`.
 func (LoadVirtualCmd) Help() string {
 	return `Examples:
 
   kith load virtual
   kith load virtual --users 100000 --senders 0 --stored 0 --inflight 1 --profile cpu
 
-The servers run in this process, one after the other, on temporary stores. Each is compared with a small one, which has 1,000
-users, 400 of whom send, and 10,000 messages. Sessions and frames are real, but there are no sockets. --profile FILE writes
-FILE.few, FILE.senders, FILE.users, FILE.wandering, FILE.store and more. The defaults need 6 GiB of memory and 5 GB of disk.`
+Runs several in-process servers in turn, with temporary stores and real sessions but no sockets. Each is
+compared with a baseline of 1,000 users, 400 senders and 10,000 stored messages. --profile FILE writes one
+profile per run, such as FILE.few, FILE.senders, FILE.users, FILE.wandering and FILE.store. The defaults
+require 6 GiB of memory and 5 GB of disk space.`
 }
 
-// Run measures.
+// Run implements `kith load virtual`.
 func (c *LoadVirtualCmd) Run() error {
 	entities, ok := config.ParseInt(c.Entities, "entities_bytes")
 	switch {

@@ -10,28 +10,28 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// MarkCmd says something about a person on a running server.
+// MarkCmd sets or removes the badge next to a user's name.
 type MarkCmd struct {
 	AdminFlags
 
-	User   string `arg:"" help:"User id of the person."`
-	Mark   string `arg:"" enum:"verified,staff,scam,fake,none" help:"verified, staff, scam or fake; none removes the mark."`
-	Reason string `required:"" help:"Why. It is stored with the mark. The person can read it in the export of their data, others cannot."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the person. Default: the only one of the server."`
+	User   string `arg:"" help:"User ID."`
+	Mark   string `arg:"" enum:"verified,staff,scam,fake,none" help:"Mark to set: verified, staff, scam or fake. Use none to remove the mark."`
+	Reason string `required:"" help:"Reason for the mark. It appears in the user's data export, but other users cannot see it."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith mark --help` says below its first line.
+// Help returns the detailed help for `kith mark`.
 func (MarkCmd) Help() string {
-	return "Examples:\n\n  kith mark ann verified --reason \"has shown a passport\"\n  kith mark ann none --reason \"has left the company\"\n\n" +
-		"Only root and the user who runs the server can do this. Everybody sees the mark next to the person's name, at once. " +
-		"A person has one mark at most, and cannot change it."
+	return "Examples:\n\n  kith mark ann verified --reason \"passport checked\"\n  kith mark ann none --reason \"left the company\"\n\n" +
+		"The mark immediately appears next to the user's name for everyone. A user has at most one mark and cannot " +
+		"change it. Run this command as root or as the user who runs the server."
 }
 
-// Run marks them.
+// Run implements `kith mark`.
 func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *MarkCmd) Execute(out io.Writer) error {
 	var done httpapi.MarkResult
 	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}

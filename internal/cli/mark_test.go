@@ -21,9 +21,9 @@ func TestMark_IsOnlyForOperator(t *testing.T) {
 	for _, c := range [][5]string{
 		{"ann", "verified", "has shown a passport", "", "ann: verified (before: none)\n"},
 		{"ann", "scam", "sells what does not exist", "demo", "ann: scam (before: verified)\n"},
-		{"ann", "holy", "why not", "", "there is no mark"},
+		{"ann", "holy", "why not", "", "unknown mark"},
 		{"ann", "fake", "", "", "needs a reason"},
-		{"ann", "fake", "why not", "other", "there is no tenant"},
+		{"ann", "fake", "why not", "other", "tenant other does not exist"},
 		{"nobody", "fake", "why not", "", "there is no user nobody"},
 	} {
 		if got := mark(c[0], c[1], c[2], c[3]); !strings.Contains(got, c[4]) {

@@ -25,27 +25,27 @@ import (
 	"kith/storage/objects"
 )
 
-// RestoreCmd creates a data folder from a backup.
+// RestoreCmd creates a data directory from a backup.
 type RestoreCmd struct {
 	StoreFlags
 
-	Src  string `arg:"" help:"Backup folder, s3:NAME, or the data folder or store of a stopped server."`
-	Dest string `arg:"" help:"Data folder to create, or one without a store."`
+	Src  string `arg:"" help:"Backup directory, s3:NAME, or a stopped server's data directory or store."`
+	Dest string `arg:"" help:"Data directory to restore into. It must not contain a store."`
 
-	FilesDir  string `placeholder:"DIR" help:"Where the new server has its files (files.dir). Default: files in DEST."`
-	FilesFrom string `placeholder:"DIR" help:"Where the stopped server has its files (files.dir). Default: files in SRC."`
+	FilesDir  string `placeholder:"DIR" help:"Directory to restore uploaded files into (files.dir). Default: DEST/files."`
+	FilesFrom string `placeholder:"DIR" help:"Directory containing the stopped server's uploaded files (files.dir). Default: SRC/files."`
 
-	Erased []string `type:"existingfile" sep:"none" placeholder:"FILE" help:"The erased.txt of another node, which may know of more erased people. Can be repeated."`
+	Erased []string `type:"existingfile" sep:"none" placeholder:"FILE" help:"Additional erasure list to merge, such as another node's erased.txt. Can be repeated."`
 
-	NoVerify bool `help:"Do not check for damage and lost files first."`
-	Salvage  bool `help:"Copy what is readable of a damaged store, and list what is lost."`
-	Older    bool `help:"With --salvage: in place of what is lost, take what the other files have. Deleted data can come back."`
+	NoVerify bool `help:"Skip checking the backup for corruption and missing files."`
+	Salvage  bool `help:"Recover the readable parts of a damaged store and report what was lost."`
+	Older    bool `help:"With --salvage, replace lost rows with older versions. Deleted data may reappear."`
 	JSON     bool `name:"json" help:"Print the result as one line of JSON."`
 
-	Rehearsal bool `help:"Make a copy to try out. Its server notifies nobody, and changes nothing that the real one has."`
+	Rehearsal bool `help:"Create an isolated test copy that sends no notifications and does not modify production data."`
 }
 
-// Help is what `kith restore --help` says below its first line.
+// Help returns the detailed help for `kith restore`.
 func (RestoreCmd) Help() string {
 	return `Examples:
 
@@ -56,24 +56,25 @@ func (RestoreCmd) Help() string {
   kith restore --rehearsal /backups/2026-03-01 /tmp/try
   kith restore --salvage ./data ./saved
 
-Clients notice that the store was restored, and synchronize again from the beginning. People who were erased
-after the backup are erased again when the server starts: erased.txt beside the backup lists them. --salvage copies what
-is readable of a damaged store. It leaves out all rows that a damaged block may have changed or deleted, which can
-be most of the store if the block is new. --older then takes these rows as the other files have them. What only the
-damaged file said is undone: revoked messages can come back, also those of somebody who was erased after the last
-purge, and rows can contradict each other. A backup is better, if you have one.
+Clients detect the restore and resync automatically. Users who were erased after the backup are erased again at
+startup, based on the erased.txt file next to the backup.
 
-While the real server is in use, restore only with --rehearsal. Otherwise the copy notifies real people, and deletes
-files that the real server needs.
+If the original server is still in use, always pass --rehearsal. Otherwise the copy notifies real users and
+deletes files that the original needs.
 
-A backup does not contain keys. To keep those of the old server, move the folder "store" out of its data folder
-and restore there, or copy them to DEST/keys. The server does not start without them. If they are lost, delete
-DEST/fingerprints: it then creates new keys, which signs everybody out.
+Backups do not contain keys, and the server does not start without them. Copy the old keys to DEST/keys, or move
+"store" out of the old data directory and restore in place. If the keys are lost, delete DEST/fingerprints. The
+server then generates new keys, which signs everyone out.
+
+If you have no usable backup, --salvage recovers the readable parts of a damaged store. It skips every row that a
+damaged block may have changed, which can be most of the store if the block is recent. Add --older to use older
+versions of those rows instead. This can leave rows inconsistent and bring back deleted messages, including
+messages of users erased since the last purge.
 
 ` + undone
 }
 
-// Run restores.
+// Run implements `kith restore`.
 func (c *RestoreCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
 // restoreReport is the output of `kith restore --json`.
@@ -85,13 +86,13 @@ type restoreReport struct {
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 	if c.Older && !c.Salvage {
 		return usage("--older needs --salvage")
 	}
 	if c.Rehearsal && c.FilesDir != "" {
-		return usage("--rehearsal puts the files into DEST, so it cannot be used with --files-dir")
+		return usage("--rehearsal always restores files into DEST, so it cannot be used with --files-dir")
 	}
 	if !strings.HasPrefix(c.Src, backup.S3Prefix) {
 		return c.restore(c.Src, out, terminal)
@@ -123,18 +124,19 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if err := c.markRehearsal(); err != nil {
 		return err
 	}
-	// The list comes first: a store without it would serve erased people.
+	// Restore the erasure list first. Without it, the store would serve erased users' data.
 	if err := c.restoreErased(src, terminal); err != nil {
 		return err
 	}
-	// It has the words of the last store, and the server would only notice that at its start.
+	// Delete the previous store's search index now. Otherwise its contents stay on disk until the server
+	// starts.
 	if err := storage.RemoveScratch(filepath.Join(c.Dest, datadir.Index)); err != nil {
 		return fmt.Errorf("delete the old search index: %w", err)
 	}
 	if err := c.restoreFingerprints(from, terminal); err != nil {
-		return fmt.Errorf("restore the fingerprints of the keys: %w", err)
+		return fmt.Errorf("restore key fingerprints: %w", err)
 	}
-	// The store comes last, because it says that the restore is complete.
+	// Restore the files before the store, whose presence marks the restore as complete.
 	objects, err := c.restoreFiles(from, terminal)
 	if err != nil {
 		return fmt.Errorf("restore the files: %w", err)
@@ -160,18 +162,20 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	return err
 }
 
-// markRehearsal marks the new data folder, if it is for a rehearsal.
+// markRehearsal marks Dest as a test copy if --rehearsal is set. It rejects a real restore into a former
+// test copy.
 func (c *RestoreCmd) markRehearsal() error {
 	switch {
 	case c.Rehearsal:
 		return keyfile.Make(filepath.Join(c.Dest, datadir.RehearsalFile), []byte(datadir.RehearsalNote+"\n"))
-	case datadir.IsRehearsal(c.Dest): // Its list has people who were erased only for a test.
-		return fmt.Errorf("%s was used for a rehearsal; use another folder", c.Dest)
+	case datadir.IsRehearsal(c.Dest): // Its erasure list may contain users who were erased only as a test.
+		return fmt.Errorf("%s was used for a rehearsal; use another directory", c.Dest)
 	}
 	return nil
 }
 
-// howToStart ends the line that says what was restored.
+// howToStart returns the end of the summary line: the restored file count and the command that starts the
+// server.
 func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
 	if objects.Objects > 0 {
 		text = fmt.Sprintf(" and %s (%s)", uploadedFiles(objects.Objects), humanize.IBytes(uint64(objects.Bytes)))
@@ -186,10 +190,10 @@ func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
 	return text
 }
 
-// undone says what a restore takes back that people rely on.
-const undone = `Except for erasures, everything is as it was at the time of the backup. Devices that were signed out since are
-signed in again, old passwords and revoked server keys work, and requests to delete an account later are forgotten.
-Tell your users, and look at kith key list.`
+// undone warns about the security-relevant changes that a restore rolls back.
+const undone = `A restore rolls back all changes made after the backup, except erasures. Signed-out devices are signed in again,
+old passwords and revoked server keys work again, and newer account deletion requests are lost.
+Notify your users and review kith key list.`
 
 func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
 	report, err := verify(from, c.FilesFrom, terminal, func(entity.Problem, int) error { return nil }, 1)
@@ -200,24 +204,25 @@ func (c *RestoreCmd) verify(from string, terminal io.Writer) error {
 	if report.Damaged {
 		anyway = "--salvage restores what is readable"
 	}
-	return fmt.Errorf("the backup has %s, starting with: %s %s; `kith verify %s` shows all, %s",
+	return fmt.Errorf("the backup has %s, starting with: %s %s; `kith verify %s` lists all problems, and %s",
 		plural(report.Counts.Problems, "problem"), report.Problems[0].Entity, report.Problems[0].Text, c.Src, anyway)
 }
 
-// restoreErased copies the erasure list into the new data folder.
+// restoreErased copies the erasure list into the new data directory.
 func (c *RestoreCmd) restoreErased(src string, terminal io.Writer) error {
 	found, err := datadir.RestoreErased(src, c.Dest, c.Erased...)
 	if err != nil {
-		return fmt.Errorf("restore the list of erased people: %w", err)
+		return fmt.Errorf("restore the erasure list: %w", err)
 	}
 	if !found {
-		fmt.Fprintf(terminal, "There is no list of erased people beside the backup. If somebody was erased since, copy %s from the old "+
-			"server's data folder or folder for backups to %s before you start the server.\n", datadir.ErasedFile, c.Dest)
+		fmt.Fprintf(terminal, "No erasure list was found next to the backup. If any users were erased after the backup, copy "+
+			"%s from the old server's data or backup directory to %s before you start the server.\n", datadir.ErasedFile, c.Dest)
 	}
 	return nil
 }
 
-// restoreFingerprints makes the new server insist on the keys of the old one, and names those that it lacks.
+// restoreFingerprints copies the key fingerprints, so that the restored server requires the original keys,
+// and warns about each missing key.
 func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error {
 	if _, err := os.Stat(filepath.Join(from, datadir.Fingerprints)); err != nil && filepath.Base(from) == datadir.Store {
 		from = filepath.Dir(filepath.Clean(from))
@@ -226,26 +231,27 @@ func (c *RestoreCmd) restoreFingerprints(from string, terminal io.Writer) error 
 	for _, tenant := range tenants {
 		key := auth.OwnKeyPath(c.Dest, tenant)
 		if _, err := os.Stat(key); err != nil {
-			fmt.Fprintf(terminal, "Keys are not restored. Before you start the server, copy the old server's key to %s, or delete %s "+
-				"to go on with a new key, which signs everybody out.\n", key, filepath.Join(c.Dest, datadir.Fingerprints, tenant))
+			fmt.Fprintf(terminal, "Keys are not restored. Before you start the server, copy the old server's key to %s, or "+
+				"delete %s to generate a new key, which signs everyone out.\n", key, filepath.Join(c.Dest, datadir.Fingerprints, tenant))
 		}
 	}
 	return err
 }
 
-// restoreFiles copies the objects that lie beside a store.
+// restoreFiles copies the uploaded files that belong to store.
 func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done httpapi.BackupFiles, err error) {
 	from, err := objectsBeside(store, c.FilesFrom)
 	if err != nil {
 		return done, err
 	}
 	if from == "" {
-		fmt.Fprintln(terminal, "There are no files to restore. If the server kept them in S3 or in files.dir, give the new one the same settings. "+checkAfterRestore)
+		fmt.Fprintln(terminal, "There are no files to restore. If the old server used files.s3 or files.dir, configure the "+
+			"new server the same way. "+checkAfterRestore)
 		return done, nil
 	}
 	to := filepath.Join(cmp.Or(c.FilesDir, filepath.Join(c.Dest, datadir.Files)), datadir.Objects)
-	if earlier, _ := os.ReadDir(to); len(earlier) > 0 { // NewMirror reports a folder that cannot be used.
-		fmt.Fprintf(terminal, "%s has files already. %s\n", to, checkAfterRestore)
+	if earlier, _ := os.ReadDir(to); len(earlier) > 0 { // NewMirror reports an unusable directory.
+		fmt.Fprintf(terminal, "%s already contains files. %s\n", to, checkAfterRestore)
 	}
 	source, err := objects.Folder(from)
 	if err != nil {
@@ -273,9 +279,11 @@ func (c *RestoreCmd) restoreFiles(store string, terminal io.Writer) (done httpap
 	return done, errors.Join(err, failed, mirror.Close())
 }
 
-const checkAfterRestore = "When the server runs, kith files check shows which are missing, and which are newer than the store: no erasure would find those."
+const checkAfterRestore = "After starting the server, run kith files check to find missing files and orphaned files. Erasing " +
+	"a user does not delete orphaned files."
 
-// unreadable tells damage of the old disk from a problem of the new one.
+// unreadable reports whether an object cannot be read from source. It distinguishes a damaged source from
+// a failure to write the destination.
 func unreadable(source objects.Store, name string, bytes int64) bool {
 	r, err := source.Open(context.Background(), name, 0, bytes)
 	if err != nil {
@@ -285,8 +293,8 @@ func unreadable(source objects.Store, name string, bytes int64) bool {
 	return errors.Join(err, r.Close()) != nil
 }
 
-// objectsBeside returns the folder with the objects of a backup or of a data folder's store, or "" if it has none.
-// FilesDir is the folder for files, if the operator has named one.
+// objectsBeside returns the objects directory that belongs to a backup or store, or "" if there is none. A
+// nonempty filesDir overrides the default locations.
 func objectsBeside(store, filesDir string) (string, error) {
 	if filesDir != "" {
 		dir := filepath.Join(filesDir, datadir.Objects)
@@ -315,7 +323,7 @@ type salvageReport struct {
 	Objects httpapi.BackupFiles `json:"objects"`
 }
 
-// salvage restores what is readable.
+// salvage restores the readable parts of a damaged store and reports what was lost.
 func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, terminal io.Writer) error {
 	far := &progress{out: terminal}
 	result := salvageReport{From: c.Src, DataDir: c.Dest, Lost: []string{}, Objects: objects}
@@ -331,7 +339,7 @@ func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, term
 	}
 	switch {
 	case errors.Is(err, entity.ErrNodeLost) && !c.Older:
-		err = fmt.Errorf("%w, or salvage into another folder with --older", err)
+		err = fmt.Errorf("%w, or salvage into another directory with --older", err)
 	case err == nil && c.Older:
 		err = skipCommits(filepath.Join(c.Dest, datadir.Store))
 	}
@@ -356,11 +364,12 @@ func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, term
 	return err
 }
 
-const afterSalvage = `After the first start, run kith deadletters replay: work that failed at the damage, such as deleting expired
-messages, waits there. Run kith files check, then stop the server and run kith verify. An erasure misses messages
-to which only lost rows led, and it names them.`
+const afterSalvage = `Next steps:
+  1. Start the server and run kith deadletters replay to retry work that failed because of the damage.
+  2. Run kith files check.
+  3. Stop the server and run kith verify. It lists messages that erasure would miss because of lost rows.`
 
-// checkSalvaged returns an error if no server can use what was saved.
+// checkSalvaged returns an error if a server could not start with the salvaged store.
 func checkSalvaged(dir string, lost []string) error {
 	db, err := storage.Open(storage.Config{Dir: dir, ReadOnly: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -378,10 +387,12 @@ func checkSalvaged(dir string, lost []string) error {
 	return errors.Join(err, view.Close(), db.Close())
 }
 
-// skippedCommits is more than a damaged file can have: a hundred a second for a year.
+// skippedCommits exceeds the number of commits that a damaged file could hold. It covers a year at 100
+// commits per second.
 const skippedCommits = 1 << 32
 
-// skipCommits raises the number of the last commit. It may be an older one, and other rows have later ones.
+// skipCommits advances the store's revision. With --older, the salvaged revision counter may be behind the
+// revisions in other rows.
 func skipCommits(dir string) error {
 	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {

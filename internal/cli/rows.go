@@ -18,39 +18,39 @@ import (
 	"kith/storage"
 )
 
-// RowsCmd prints the rows about a user or a conversation.
+// RowsCmd prints the stored rows of a user or conversation.
 type RowsCmd struct {
 	StoreFlags
 
 	Entity string `arg:"" help:"u:<user id>, c:<conversation id>, or an address from the output of kith verify."`
-	Dir    string `arg:"" optional:"" help:"Store, backup or data folder. Default: the data folder of the configuration."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the user or the conversation. Default: the only one in the store."`
+	Dir    string `arg:"" optional:"" help:"Store, backup or data directory. Default: the configured data directory."`
+	Tenant string `placeholder:"NAME" help:"Tenant of the user or conversation. Required if the store has multiple tenants."`
 	Table  string `placeholder:"NAME" help:"Print only the rows of this table, for example Member."`
 	Most   int    `default:"100" placeholder:"N" help:"Print at most N rows."`
-	After  string `placeholder:"PLACE" help:"Begin after this place, which the last page has printed at its end."`
+	After  string `placeholder:"CURSOR" help:"Continue from the cursor printed at the end of the previous page."`
 	JSON   bool   `name:"json" help:"Print each row as one line of JSON."`
 }
 
-// Help is what `kith rows --help` says below its first line.
+// Help returns the detailed help for `kith rows`.
 func (RowsCmd) Help() string {
 	return `Examples:
 
-  kith rows u:ann                                     the store in ./data of a stopped server
+  kith rows u:ann                                     # the store in ./data of a stopped server
   kith rows c:4503599627370495 --table Member
-  kith rows 1/CONVERSATION/17 /backups/2026-03-01     a backup
+  kith rows 1/CONVERSATION/17 /backups/2026-03-01     # a backup
 
-It prints everything, including messages and names, without checking permissions. Each line is a row: its
-table, the parts of its key, and its contents.`
+Prints one row per line, with its table, key and contents. Permissions are not checked, so the output includes
+private messages and names.`
 }
 
-// Run prints rows.
+// Run implements `kith rows`.
 func (c *RowsCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	after, err := hex.DecodeString(c.After)
 	if err != nil {
-		return usage(fmt.Sprintf("--after %q is invalid; use the place that the last page has printed", c.After))
+		return usage(fmt.Sprintf("invalid --after %q; use the cursor printed at the end of the previous page", c.After))
 	}
 	if c.After == "" {
 		after = nil
@@ -77,7 +77,7 @@ func (c *RowsCmd) Execute(out, notes io.Writer) (err error) {
 	return c.show(registry, view, ref, after, out, notes)
 }
 
-// show prints a page, and where the next one begins.
+// show prints a page of rows to out, and the cursor for the next page to notes.
 func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity.Ref, after []byte, out, notes io.Writer) error {
 	var broken error
 	shown, more := 0, false
@@ -94,14 +94,13 @@ func (c *RowsCmd) show(registry *entity.Registry, rows entity.Reader, ref entity
 	case err != nil || broken != nil:
 		return errors.Join(err, broken)
 	case shown == 0:
-		_, err = fmt.Fprintf(notes, "%s has no rows here\n", c.Entity)
+		_, err = fmt.Fprintf(notes, "%s has no matching rows\n", c.Entity)
 	case more:
-		_, err = fmt.Fprintf(notes, "there are more rows: --after %x\n", after)
+		_, err = fmt.Fprintf(notes, "for more rows, use --after %x\n", after)
 	}
 	return err
 }
 
-// print prints a row.
 func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	says := []byte("null")
 	if row.Fault == "" {
@@ -133,7 +132,7 @@ func (c *RowsCmd) print(out io.Writer, row entity.DumpedRow) error {
 	return err
 }
 
-// ref returns the address of the entity.
+// ref parses the entity argument.
 func (c *RowsCmd) ref(registry *entity.Registry, rows entity.Reader) (entity.Ref, error) {
 	if ref, ok := entity.ParseRef(c.Entity); ok {
 		return ref, nil

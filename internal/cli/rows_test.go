@@ -46,7 +46,7 @@ func TestRows_PrintsDecodedRows(t *testing.T) {
 	for after, more := "", true; more; {
 		page, notes := runRows(t, RowsCmd{Entity: here, Dir: dir, Most: 3, After: after})
 		paged.WriteString(page)
-		after, more = strings.CutPrefix(strings.TrimSpace(notes), "there are more rows: --after ")
+		after, more = strings.CutPrefix(strings.TrimSpace(notes), "for more rows, use --after ")
 	}
 	if paged.String() != out {
 		t.Errorf("in pages there is\n%s\nand at once\n%s", paged.String(), out)
@@ -65,7 +65,7 @@ func TestRows_PrintsDecodedRows(t *testing.T) {
 	if out, _ := runRows(t, RowsCmd{Entity: "u:ann", Dir: dir, Most: 100, Table: "Dialog"}); !strings.HasPrefix(out, "Dialog conversation="+conversation.String()+" {") {
 		t.Errorf("ann has the dialogs %q", out)
 	}
-	if out, notes := runRows(t, RowsCmd{Entity: "u:eve", Dir: dir, Most: 100}); out != "" || notes != "u:eve has no rows here\n" {
+	if out, notes := runRows(t, RowsCmd{Entity: "u:eve", Dir: dir, Most: 100}); out != "" || notes != "u:eve has no matching rows\n" {
 		t.Errorf("eve has %q, and it notes %q", out, notes)
 	}
 }

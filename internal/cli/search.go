@@ -11,29 +11,30 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// SearchCmd has the operator's commands for the search index.
+// SearchCmd groups the search index commands.
 type SearchCmd struct {
-	Status  SearchStatusCmd  `cmd:"" default:"withargs" help:"Show whether the index has all messages, and how large it is."`
-	Rebuild SearchRebuildCmd `cmd:"" help:"Throw the index away, and build it anew from the messages."`
+	Status  SearchStatusCmd  `cmd:"" default:"withargs" help:"Show the search index's status and size."`
+	Rebuild SearchRebuildCmd `cmd:"" help:"Rebuild the search index from stored messages."`
 }
 
-// SearchStatusCmd shows how far the index has come.
+// SearchStatusCmd shows the status of the search index.
 type SearchStatusCmd struct {
 	AdminFlags
 
-	JSON bool `name:"json" help:"Print it as one line of JSON."`
+	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith search status --help` says below its first line.
+// Help returns the detailed help for `kith search status`.
 func (SearchStatusCmd) Help() string {
 	return "Examples:\n\n  kith search\n  kith search status --json | jq .behind_ms\n\n" +
-		"The index is written about once a second, with at most a quarter of a core. In a rush it falls behind, and catches up later."
+		"The index is updated about once per second, using at most a quarter of a CPU core. Under heavy load, it falls " +
+		"behind and catches up later."
 }
 
-// Run shows it.
+// Run implements `kith search status`.
 func (c *SearchStatusCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *SearchStatusCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	if err := c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
@@ -42,33 +43,34 @@ func (c *SearchStatusCmd) Execute(out io.Writer) error {
 	return printIndex(out, index, c.JSON)
 }
 
-// SearchRebuildCmd builds the index anew.
+// SearchRebuildCmd rebuilds the search index and waits for it to finish.
 type SearchRebuildCmd struct {
 	AdminFlags
 
 	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith search rebuild --help` says below its first line.
+// Help returns the detailed help for `kith search rebuild`.
 func (SearchRebuildCmd) Help() string {
 	return "Examples:\n\n  kith search rebuild\n\n" +
-		"The server keeps running. Until the index is whole, a search may find only the latest messages, and says so. The building goes on " +
-		"if you end this command, and after a restart. The server does the same by itself if the index is missing or damaged, and after a restore."
+		"The server stays online. Until the rebuild finishes, searches may find only recent messages, and their " +
+		"results are marked as incomplete. The rebuild continues if you interrupt this command or restart the server. " +
+		"The server rebuilds the index automatically after a restore, or if the index is missing or damaged."
 }
 
-// rebuildPoll is how often a rebuild is asked how far it is.
+// rebuildPoll is the polling interval for rebuild progress.
 const rebuildPoll = 200 * time.Millisecond
 
-// Run builds it, and waits until it is whole.
+// Run implements `kith search rebuild`.
 func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	shown, began := &progress{out: os.Stderr}, time.Now()
 	err := c.call(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)
 	for err == nil && index.Built < 1 {
-		shown.show("building the index: %.0f %% after %s", 100*index.Built, time.Since(began).Round(time.Second))
+		shown.show("building the index: %.0f%% after %s", 100*index.Built, time.Since(began).Round(time.Second))
 		time.Sleep(rebuildPoll)
 		err = c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index)
 	}
@@ -78,7 +80,7 @@ func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	return printIndex(out, index, c.JSON)
 }
 
-// usualLag is by how much the index is behind whenever people write.
+// usualLag is the normal indexing delay on an active server, which is reported as up to date.
 const usualLag = 3 * time.Second
 
 func printIndex(out io.Writer, index httpapi.SearchIndex, asJSON bool) error {
@@ -87,10 +89,10 @@ func printIndex(out io.Writer, index httpapi.SearchIndex, asJSON bool) error {
 	}
 	state := "is up to date"
 	if behind := time.Duration(index.BehindMs) * time.Millisecond; index.Built < 1 {
-		state = fmt.Sprintf("is being built: about %.0f %% are done", 100*index.Built)
+		state = fmt.Sprintf("is being built (about %.0f%% done)", 100*index.Built)
 	} else if behind > usualLag {
 		state = fmt.Sprintf("is %s behind", behind.Round(time.Second))
 	}
-	_, err := fmt.Fprintf(out, "The search index %s. It takes %.1f MiB.\n", state, float64(index.Bytes)/(1<<20))
+	_, err := fmt.Fprintf(out, "The search index %s. Size: %.1f MiB.\n", state, float64(index.Bytes)/(1<<20))
 	return err
 }

@@ -19,21 +19,22 @@ import (
 type ServeCmd struct {
 	config.Flags
 
-	AcceptClock bool `help:"The machine's clock is right, however far it is from the last commit. Running: kith clock accept."`
+	AcceptClock bool `help:"Trust the system clock even if it is far from the time of the last commit. For a running server, use kith clock accept."`
 	JSON        bool `name:"json" help:"When ready, print the addresses as one line of JSON."`
 
-	adjust func(*config.Config) // for kith dev; may be nil
+	adjust func(*config.Config) // optional configuration hook for kith dev
 }
 
-// Help is what `kith serve --help` says below its first line.
+// Help returns the detailed help for `kith serve`.
 func (ServeCmd) Help() string {
 	return "Examples:\n\n  kith serve\n  kith serve -c kith.toml\n\n" +
-		"Without a configuration it serves one tenant, \"demo\", with the profile \"standard\", on loopback, with a store in ./data, " +
-		"and on a terminal prints addresses that sign you in as one of three people. It ends on SIGINT or SIGTERM; a second one ends it at once. " +
-		"On SIGHUP it reads keys, webhooks and the level of its log again, and logs what has changed."
+		"By default, the server listens on loopback, stores data in ./data, and serves one tenant, \"demo\", with the " +
+		"\"standard\" profile. In a terminal, it prints sign-in links for three demo users.\n\n" +
+		"SIGINT or SIGTERM starts a graceful shutdown, and a second signal exits immediately. SIGHUP reloads keys, " +
+		"webhooks and the log level, and logs what changed."
 }
 
-// Run serves until it is told to stop.
+// Run implements `kith serve`.
 func (c *ServeCmd) Run() error {
 	cfg, err := c.load()
 	if err != nil {
@@ -48,7 +49,7 @@ func (c *ServeCmd) Run() error {
 		case !errors.Is(err, cluster.ErrBehind):
 			return err
 		}
-		log.Warn("this node was away for longer than the others keep their log; it starts again with a copy of their store")
+		log.Warn("node is too far behind to catch up from the log; restarting with a copy of a peer's store")
 	}
 }
 
@@ -60,10 +61,10 @@ func (c *ServeCmd) load() (config.Config, error) {
 	return cfg, err
 }
 
-// notifySystemd does nothing unless the server is a unit of Type=notify.
+// notifySystemd reports state to systemd. It is a no-op outside a Type=notify unit.
 func notifySystemd(log *slog.Logger, state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
-		log.Warn("systemd cannot be told the state of the server", "error", err)
+		log.Warn("failed to notify systemd", "error", err)
 	}
 }
 
@@ -76,12 +77,12 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 		return err
 	}
 	n.Reread = c.load
-	go n.ReleaseIdleMemory() // Until the node is told to stop.
+	go n.ReleaseIdleMemory() // Runs until the node stops.
 	n.AwaitClock()
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}
-	signals := stopSignals() // Before anybody is told that it is ready.
+	signals := stopSignals() // Install the handlers before announcing readiness.
 	defer signal.Stop(signals)
 	if err := c.printBanner(os.Stdout, n); err != nil {
 		return err
@@ -95,7 +96,7 @@ func stopSignals() chan os.Signal {
 	return signals
 }
 
-// wait serves until a signal or a failure.
+// wait blocks until a signal arrives or the node fails, then shuts down gracefully if possible.
 func wait(n *server.Node, signals <-chan os.Signal) error {
 	notifySystemd(n.Log, daemon.SdNotifyReady)
 	stopped := make(chan struct{})
@@ -104,18 +105,18 @@ func wait(n *server.Node, signals <-chan os.Signal) error {
 	select {
 	case failure = <-n.Failed:
 		if !cluster.IsOrderlyStop(failure) {
-			return failure // What was acknowledged is durable; a supervisor starts the node again.
+			return failure // Acknowledged writes are durable, so exit and let the supervisor restart the node.
 		}
 	case <-signals:
-		notifySystemd(n.Log, daemon.SdNotifyStopping) // Not after a failure: a node that is behind goes on in this process.
+		notifySystemd(n.Log, daemon.SdNotifyStopping) // Only on a signal: a lagging node restarts within this process.
 	}
-	n.Log.Info("stopping; clients are told to reconnect")
+	n.Log.Info("shutting down; asking clients to reconnect")
 	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
 	defer cancel()
-	go func() { // It ends with the node.
+	go func() { // A second signal forces an exit.
 		select {
 		case <-signals:
-			n.Log.Warn("stopped at once")
+			n.Log.Warn("received a second signal; exiting immediately")
 			os.Exit(exitError)
 		case <-stopped:
 		}

@@ -16,19 +16,19 @@ import (
 	"kith/gateway/client"
 )
 
-// TailCmd prints the events of a conversation, of a user or of all conversations as they happen.
+// TailCmd streams the events of one conversation, one user or all conversations.
 type TailCmd struct {
 	ClientFlags
 
-	Log   string `arg:"" optional:"" help:"Log to follow: c:<conversation id>, or u: for the user's own."`
-	Since int64  `default:"-1" placeholder:"SEQ" help:"Begin after the event with this seq; 0 is the beginning. Default: now."`
+	Log   string `arg:"" optional:"" help:"Event log to follow: c:<conversation id>, or u: for the user's own log."`
+	Since int64  `default:"-1" placeholder:"SEQ" help:"Start after this seq, or from the beginning with 0. Default: new events only."`
 	JSON  bool   `name:"json" help:"Print each event as one line of JSON."`
 
-	All     bool   `help:"Follow all conversations of --tenant, or of the server. Prints who does what where, without contents. Works only on the server's machine, for root and the user who runs the server."`
-	Content string `placeholder:"REASON" help:"With --all: print messages, too. The server records who reads them and why: see kith inspections."`
+	All     bool   `help:"Follow all conversations on the server or in --tenant, without message content. Run on the server's machine, as root or the server's user."`
+	Content string `placeholder:"REASON" help:"With --all, include message content. Your name and this reason are recorded in the audit log (kith inspections)."`
 }
 
-// Help is what `kith tail --help` says below its first line.
+// Help returns the detailed help for `kith tail`.
 func (TailCmd) Help() string {
 	return `Examples:
 
@@ -36,30 +36,30 @@ func (TailCmd) Help() string {
   kith tail u: --as ann --since 0
   kith tail c:17 --json --addr wss://chat.example.org | jq .body
   kith tail --all
-  kith tail --all --content "ticket 4711: somebody reported spam"
+  kith tail --all --content "ticket 4711: spam report"
 
-After a disconnect it continues where it was, and prints each event once. If events are missing, it says so on
-standard error. Ctrl-C ends it.`
+After a disconnect, the command resumes where it left off without repeating events. Gaps are reported on
+standard error. Press Ctrl-C to stop.`
 }
 
-// Run follows a log until it is told to stop.
+// Run implements `kith tail`.
 func (c *TailCmd) Run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	return c.Execute(ctx, os.Stdout, os.Stderr)
 }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	switch {
 	case c.All && (c.Log != "" || c.Since >= 0 || c.As != ""):
-		return usage("--all follows all conversations from now on, for the operator; leave out the log, --since and --as")
+		return usage("--all cannot be used with a log argument, --since or --as")
 	case c.All:
 		return c.watch(ctx, out, notes)
 	case c.Content != "":
 		return usage("--content needs --all")
 	case c.Log == "":
-		return usage("specify a log: c:<conversation id>, u: for the user's own, or --all for all conversations")
+		return usage("specify a log: c:<conversation id>, u: for the user's own log, or --all for all conversations")
 	}
 	channel, conversation, err := c.channel()
 	if err != nil {
@@ -70,7 +70,7 @@ func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 		return err
 	}
 	if u.Scheme != "ws" && u.Scheme != "wss" {
-		return usage(fmt.Sprintf("kith tail needs a WebSocket address, for example ws://127.0.0.1:8000, and not %s", u))
+		return usage(fmt.Sprintf("kith tail needs a WebSocket URL such as ws://127.0.0.1:8000, but got %s", u))
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -80,7 +80,7 @@ func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 		Event: func(_ uint64, event []byte) { t.print(event) }, Signal: t.signal,
 		Note: func(sentence string) { fmt.Fprintln(notes, "kith:", sentence) },
 	})
-	if t.broken != nil && !errors.Is(t.broken, syscall.EPIPE) { // The reader has ended, for example head.
+	if t.broken != nil && !errors.Is(t.broken, syscall.EPIPE) { // EPIPE is normal when piping to head.
 		return t.broken
 	}
 	return refusal(err)
@@ -93,7 +93,7 @@ func (c *TailCmd) channel() (name string, conversation uint64, err error) {
 	case kind == "c":
 		conversation, err = strconv.ParseUint(id, 10, entity.NumberBits)
 		if err != nil || conversation == 0 {
-			return "", 0, usage(fmt.Sprintf("%q is invalid; use c:<conversation id>, which is a number", c.Log))
+			return "", 0, usage(fmt.Sprintf("%q is invalid; use c:<conversation id> with a numeric ID", c.Log))
 		}
 		return c.Log, conversation, nil
 	case kind != "u" || !strings.Contains(c.Log, ":"):
@@ -115,10 +115,10 @@ func (c *TailCmd) channel() (name string, conversation uint64, err error) {
 type tailPrinter struct {
 	out          io.Writer
 	colours      palette
-	plain        bool   // JSON
-	conversation uint64 // 0: the user's own log
+	plain        bool   // print raw JSON
+	conversation uint64 // zero for the user's own log
 	stop         context.CancelCauseFunc
-	broken       error // writing failed
+	broken       error // the first write error
 }
 
 // A tailEvent is an event of any type.
@@ -130,7 +130,7 @@ type tailEvent struct {
 	Body map[string]any `json:"body,omitempty"`
 }
 
-// parseEvent decodes an event. Numbers keep their notation.
+// parseEvent decodes an event, keeping numbers as json.Number to preserve their formatting.
 func parseEvent(text []byte) (tailEvent, error) {
 	var e tailEvent
 	in := json.NewDecoder(strings.NewReader(string(text)))
@@ -143,7 +143,7 @@ func parseEvent(text []byte) (tailEvent, error) {
 func (t *tailPrinter) signal(text []byte) {
 	e, err := parseEvent(text)
 	if err != nil {
-		return // Signals may be lost.
+		return // Signals are best effort.
 	}
 	about := fmt.Sprint(e.Body["conversation_id"])
 	if t.conversation == 0 || about == strconv.FormatUint(t.conversation, 10) {
@@ -151,13 +151,13 @@ func (t *tailPrinter) signal(text []byte) {
 	}
 }
 
-// print prints an event.
+// print prints an event. A write error stops the command.
 func (t *tailPrinter) print(text []byte) {
 	line := string(text)
 	if !t.plain {
 		e, err := parseEvent(text)
 		if err != nil {
-			line = "an event that cannot be read: " + line
+			line = "unreadable event: " + line
 		} else {
 			line = e.line(t.colours)
 		}

@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// watchEvery is the time between two questions. A person sees no difference to at once.
+	// watchEvery is the polling interval, which is short enough to look live.
 	watchEvery = 300 * time.Millisecond
-	// watchAgain is the time before the next question if the server does not answer.
+	// watchAgain is the retry delay when the server does not respond.
 	watchAgain = 2 * time.Second
-	// widestName bounds the column of names. Longer ones move the rest of their line.
+	// widestName limits the width of the name column. Longer names overflow it.
 	widestName = 20
 )
 
-// watch prints what happens in all conversations until ctx ends.
+// watch prints events from all conversations until ctx is done.
 func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 	admin := AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr}
 	req := httpapi.TailRequest{Who: rand.Text(), Tenant: c.Tenant, Reason: c.Content, Sudo: os.Getenv("SUDO_USER")}
@@ -41,7 +41,7 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 		case err != nil && (req.After == 0 || ExitCode(err) == exitRefused):
 			return err
 		case err != nil && !lost:
-			note("the server does not answer; trying again")
+			note("the server is not responding; retrying")
 			lost, wait = true, watchAgain
 		case err != nil:
 			wait = watchAgain
@@ -67,9 +67,9 @@ func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 
 func (c *TailCmd) greeting() string {
 	if c.Content != "" {
-		return "watching all conversations; the server has recorded that you read messages, and why"
+		return "watching all conversations with message content; this access was recorded in the audit log"
 	}
-	return "watching all conversations, without their contents; Ctrl-C ends it"
+	return "watching all conversations without message content; press Ctrl-C to stop"
 }
 
 // tailAllPrinter prints the events of all conversations.
@@ -77,7 +77,7 @@ type tailAllPrinter struct {
 	out     io.Writer
 	colours palette
 	json    bool
-	names   int // width of the column of names
+	names   int // width of the name column
 }
 
 // tailRecord is an event with its tenant and conversation, printed as one line of JSON.
@@ -87,7 +87,7 @@ type tailRecord struct {
 	tailEvent
 }
 
-// print prints news. It ends without an error if the reader has, for example head.
+// print prints a batch of events. It ignores EPIPE, which is normal when piping to head.
 func (p *tailAllPrinter) print(news httpapi.TailResult) error {
 	for _, e := range news.Events {
 		event, err := parseEvent(e.Event)
@@ -108,8 +108,7 @@ func (p *tailAllPrinter) print(news httpapi.TailResult) error {
 	return nil
 }
 
-// line returns an event as a line of text. Each conversation has a colour of its own, as far as they
-// go.
+// line formats an event as a line of text, colored by conversation.
 func (p *tailAllPrinter) line(of httpapi.TailEvent, e *tailEvent, tenants bool) string {
 	where := fmt.Sprint("c:", of.ConversationID)
 	if tenants {

@@ -40,7 +40,7 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	if fmt.Sprint(got["type"], got["tenant"], got["by"], got["seq"], got["body"]) != "MessageSentdemoann2 <nil>" {
 		t.Errorf("as JSON it is %v", got)
 	}
-	if said := inspections(); said != "no operator has looked at people's data\n" {
+	if said := inspections(); said != "no operator has accessed user data\n" {
 		t.Errorf("before anybody has read, it says %q", said)
 	}
 
@@ -65,9 +65,9 @@ func TestTailAll_RejectsInvalidFlags(t *testing.T) {
 	}{
 		{TailCmd{Since: -1}, "specify a log"},
 		{TailCmd{Since: -1, Log: "c:1", Content: "x"}, "--content needs --all"},
-		{TailCmd{Since: -1, Log: "c:1", All: true}, "leave out the log"},
-		{TailCmd{Since: 5, All: true}, "leave out the log"},
-		{TailCmd{Since: -1, All: true, ClientFlags: ClientFlags{Addr: s.adminFlags().Addr, Tenant: "nobody"}}, "there is no tenant nobody"},
+		{TailCmd{Since: -1, Log: "c:1", All: true}, "cannot be used with a log argument"},
+		{TailCmd{Since: 5, All: true}, "cannot be used with a log argument"},
+		{TailCmd{Since: -1, All: true, ClientFlags: ClientFlags{Addr: s.adminFlags().Addr, Tenant: "nobody"}}, "tenant nobody does not exist"},
 	} {
 		if err := c.cmd.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v, want %q", c.cmd, err, c.want)

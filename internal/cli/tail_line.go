@@ -34,8 +34,8 @@ func (e *tailEvent) line(p palette) string {
 	return p.paint(faint, when+" "+seq) + "  " + by + text
 }
 
-// describe describes an event, and reports whether it is a message. Events of other types are
-// described by their fields.
+// describe summarizes an event and reports whether it is a new message. Event types without a custom
+// format are shown as a list of fields.
 func (e *tailEvent) describe() (text string, said bool) {
 	b := object(e.Body)
 	switch e.Type {
@@ -50,13 +50,13 @@ func (e *tailEvent) describe() (text string, said bool) {
 	case "MessageRevoked":
 		return "revoked message " + b.text("seq"), false
 	case "MessagesHidden":
-		return "deleted messages " + b.text("seqs") + " of " + b.text("conversation_id") + " for this user only", false
+		return "deleted messages " + b.text("seqs") + " in " + b.text("conversation_id") + " for this user only", false
 	case "Hole":
 		return "events " + b.text("from") + " to " + b.text("through") + " are hidden from you", false
 	case "Unreadable":
-		return "an event that cannot be read", false
+		return "unreadable event", false
 	case "DialogJoined":
-		return "is in the conversation c:" + b.text("conversation_id") + b.with(" with ", "peer"), false
+		return "joined the conversation c:" + b.text("conversation_id") + b.with(" with ", "peer"), false
 	case "DialogLeft":
 		return "left the conversation c:" + b.text("conversation_id"), false
 	default:
@@ -83,7 +83,7 @@ func (e *tailEvent) message() string {
 	return text
 }
 
-// contentOf returns the content of a message in a line: its text, or its type and fields.
+// contentOf formats a message's content on one line: its text, or else its type and fields.
 func contentOf(message object) string {
 	c, _ := message["content"].(map[string]any)
 	for _, kind := range slices.Sorted(maps.Keys(c)) {
@@ -96,10 +96,10 @@ func contentOf(message object) string {
 		}
 		return strings.TrimSpace("[" + kind + "] " + object(what).fields())
 	}
-	return "(a type that this program does not know)"
+	return "(unsupported content type)"
 }
 
-// words splits the name of a type into words: GroupCreated, "group created".
+// words converts a type name such as GroupCreated to "group created".
 func words(name string) string {
 	var b strings.Builder
 	for i, r := range name {
@@ -111,13 +111,13 @@ func words(name string) string {
 	return b.String()
 }
 
-// An object has the fields of an event or of a part of it.
+// An object is a decoded JSON object within an event.
 type object map[string]any
 
 // text returns a field as text, or "".
 func (b object) text(name string) string { return inline(b[name]) }
 
-// with returns a field with a word in front of it, or "" if there is no field.
+// with returns the named field prefixed by word, or "" if the field is absent.
 func (b object) with(word, name string) string {
 	if b[name] == nil {
 		return ""
@@ -134,7 +134,7 @@ func (b object) fields() string {
 	return strings.Join(all, " ")
 }
 
-// inline returns a value in one line.
+// inline formats a JSON value on one line.
 func inline(v any) string {
 	switch v := v.(type) {
 	case nil:
@@ -156,8 +156,7 @@ func inline(v any) string {
 	}
 }
 
-// printable removes control characters, because text by other people could otherwise control
-// the terminal.
+// printable replaces control characters to prevent terminal escape injection from untrusted text.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -141,7 +141,7 @@ func TestTail_DefaultsToOwnUserLog(t *testing.T) {
 	ann := s.userFlags("ann", s.WebSocketAddr())
 	out, _, _ := startTail(t, TailCmd{ClientFlags: ann, Log: "u:", Since: 0})
 	conversation := s.OpenDirect(t)
-	for line := ""; !strings.HasSuffix(line, "is in the conversation c:"+conversation.String()+" with bob"); {
+	for line := ""; !strings.HasSuffix(line, "joined the conversation c:"+conversation.String()+" with bob"); {
 		line = out.next(t)
 	}
 	token, err := ann.token()
@@ -166,11 +166,11 @@ func TestTail_ErrorsAndExitCodes(t *testing.T) {
 		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "there is no log c:" + conversation.String() + ", or you may not read it"},
 		{"u:bob", ann, exitRefused, "there is no log u:bob, or you may not read it"},
 		{"c:17", ClientFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
-		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
-		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
+		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id> with a numeric ID"},
+		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id> with a numeric ID"},
 		{"hello", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
 		{"u", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
-		{"c:17", s.userFlags("ann", s.HTTPURL()), exitUsage, "needs a WebSocket address"},
+		{"c:17", s.userFlags("ann", s.HTTPURL()), exitUsage, "needs a WebSocket URL"},
 		{"c:17", s.userFlags("ann", "127.0.0.1:1"), exitError, "connection refused"},
 	} {
 		err := (&TailCmd{ClientFlags: c.flags, Log: c.log, Since: -1}).Execute(t.Context(), newLineWriter(), newLineWriter())

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// onTerminal reports whether a person sees what is written to out.
+// onTerminal reports whether out is a terminal.
 func onTerminal(out io.Writer) bool {
 	f, ok := out.(*os.File)
 	if !ok {
@@ -21,16 +21,16 @@ func onTerminal(out io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// A palette is the colours of what is written, or none.
+// A palette applies ANSI colors if they are enabled.
 type palette struct{ on bool }
 
-// colours returns the palette for out: none unless it is a terminal that can show
-// them and nobody has asked for none (no-color.org).
+// colours returns the palette for out. Color is enabled only on a capable terminal, and only if NO_COLOR
+// is unset (see no-color.org).
 func colours(out io.Writer) palette {
 	return palette{onTerminal(out) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"}
 }
 
-// The colours, as a terminal's parameters.
+// ANSI SGR parameters.
 const (
 	faint   = "2"
 	bold    = "1"
@@ -41,7 +41,6 @@ const (
 	cyan    = "36"
 )
 
-// paint gives a text a colour.
 func (p palette) paint(colour, text string) string {
 	if !p.on || colour == "" || text == "" {
 		return text
@@ -49,25 +48,25 @@ func (p palette) paint(colour, text string) string {
 	return "\x1b[" + colour + "m" + text + "\x1b[0m"
 }
 
-// printJSON writes a value for a program: one line.
+// printJSON writes v as one line of JSON.
 func printJSON(out io.Writer, v any) error {
 	lines := json.NewEncoder(out)
 	lines.SetEscapeHTML(false)
 	return lines.Encode(v)
 }
 
-// printPretty writes JSON for a person: indented, and coloured on a terminal.
+// printPretty writes indented JSON, with syntax highlighting on a terminal.
 func printPretty(out io.Writer, text []byte) error {
 	var b bytes.Buffer
 	if err := json.Indent(&b, text, "", "  "); err != nil {
-		return fmt.Errorf("the answer is no JSON: %w", err)
+		return fmt.Errorf("the response is not valid JSON: %w", err)
 	}
 	b.WriteByte('\n')
 	_, err := out.Write(colours(out).json(b.Bytes()))
 	return err
 }
 
-// json colours indented JSON: keys, strings, and what else is a value.
+// json adds syntax highlighting to indented JSON.
 func (p palette) json(text []byte) []byte {
 	if !p.on {
 		return text
@@ -81,7 +80,7 @@ func (p palette) json(text []byte) []byte {
 	return b.Bytes()
 }
 
-// jsonToken is the length of the first token of indented JSON, and its colour.
+// jsonToken returns the length and color of the first token in text, which is indented JSON.
 func jsonToken(text []byte) (n int, colour string) {
 	const plain = " \n{}[],:"
 	switch {
@@ -109,17 +108,16 @@ func jsonToken(text []byte) (n int, colour string) {
 	}
 }
 
-// progressEvery is how often progress is shown: often enough to seem to move.
+// progressEvery is the minimum interval between progress updates.
 const progressEvery = 100 * time.Millisecond
 
-// A progress is a line on a terminal that tells how far something is. Where nobody
-// looks it writes nothing.
+// A progress is a status line that updates in place. It prints nothing unless out is a terminal.
 type progress struct {
 	out   io.Writer
 	shown time.Time
 }
 
-// show shows a line in place of the last, now and then.
+// show replaces the status line, at most once per progressEvery.
 func (p *progress) show(format string, args ...any) {
 	if !onTerminal(p.out) || time.Since(p.shown) < progressEvery {
 		return
@@ -128,15 +126,15 @@ func (p *progress) show(format string, args ...any) {
 	fmt.Fprintf(p.out, "\r\033[K"+format, args...)
 }
 
-// clear takes the line away.
+// clear erases the status line.
 func (p *progress) clear() {
 	if !p.shown.IsZero() {
 		fmt.Fprint(p.out, "\r\033[K")
 	}
 }
 
-// printTable prints a line for each item below a head, whose columns are separated by tabs, or a sentence
-// if there is none.
+// printTable prints the tab-separated header head and one row per item. If there are no items, it prints
+// the message none instead.
 func printTable[T any](out io.Writer, items []T, none, head string, row func(T) []string) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(items) == 0 {
@@ -149,7 +147,7 @@ func printTable[T any](out io.Writer, items []T, none, head string, row func(T) 
 	return table.Flush()
 }
 
-// localTime returns a time for a table, or a word for the zero time.
+// localTime formats t in the local time zone, or returns zero if t is the zero time.
 func localTime(t time.Time, zero string) string {
 	if t.IsZero() {
 		return zero

@@ -16,34 +16,32 @@ import (
 	"kith/internal/config"
 )
 
-// TokenCmd issues a token with the key that the server has created for a tenant without
+// TokenCmd issues a user token signed with the server-generated key. It works only for tenants without
 // configured keys.
 type TokenCmd struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server. Default: $$KITH_CONFIG, or none."`
-	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server (data_dir; default: data)."`
-	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file. Default: $$KITH_CONFIG."`
+	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
+	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 
-	User   string `arg:"" help:"User id, the token's subject. The user is created when they first connect."`
-	Device string `default:"cli" help:"Device of the token. Each installation of an app needs another one."`
-	Tenant string `placeholder:"NAME" help:"Tenant of the user. Default: the only one of the configuration."`
+	User   string `arg:"" help:"User ID (the token's subject). The user is created on first connection."`
+	Device string `default:"cli" help:"Device ID. Use a different ID for each app installation."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
 	TTL    string `name:"ttl" default:"24h" help:"Lifetime of the token, for example 30m, 24h or 7d."`
 	Link   bool   `xor:"form" help:"Print a link that signs the user in to the web client, instead of the token."`
 	JSON   bool   `name:"json" xor:"form" help:"Print the token and its claims as JSON."`
 }
 
-// Help is what `kith token --help` says below its first line.
+// Help returns the detailed help for `kith token`.
 func (TokenCmd) Help() string {
-	return "Examples:\n\n" +
-		"  curl -H \"Authorization: Bearer $(kith token ann)\" …\n" +
-		"  kith token ann --link\n\n" +
-		"It prints only the token, for scripts. It is signed with <data-dir>/keys/<tenant>.key, which the server creates when it first starts. " +
-		"If keys are configured for a tenant, its tokens must be signed with those instead."
+	return "Examples:\n\n  curl -H \"Authorization: Bearer $(kith token ann)\" …\n  kith token ann --link\n\n" +
+		"Prints only the token, so you can use it in scripts. The token is signed with <data-dir>/keys/<tenant>.key, " +
+		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead."
 }
 
-// Run prints a token on standard output.
+// Run implements `kith token`.
 func (c *TokenCmd) Run() error { return c.Execute(os.Stdout, os.Environ(), time.Now()) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error {
 	cfg, err := config.Load(config.Flags{File: c.File, DataDir: c.DataDir, Set: c.Set}, environ)
 	if err != nil {
@@ -75,7 +73,7 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	}{token, claims})
 }
 
-// issue returns the token.
+// issue returns a signed token.
 func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
 	claims, err := c.claims(cfg, now)
 	if err != nil {
@@ -84,7 +82,7 @@ func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
 	return signToken(cfg, claims)
 }
 
-// claims returns the claims of the token.
+// claims validates the flags and builds the token's claims.
 func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error) {
 	name, err := cfg.TenantNamed(c.Tenant)
 	if err != nil {
@@ -92,11 +90,11 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error)
 	}
 	tenant := cfg.Tenants[name]
 	if tenant.Keys.Set() {
-		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s, so its tokens must be signed with those and not here", name)
+		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s; sign its tokens with your own key instead", name)
 	}
 	ttl, ok := config.ParseDuration(c.TTL)
 	if !ok || ttl < time.Second {
-		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least a second, for example 30m, 24h or 7d", c.TTL)
+		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
 	if most := entity.TokenMaxTTL.Of(&tenant.Policy); ttl > most {
 		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_ttl in its policy)", ttl, name, most)
@@ -107,7 +105,7 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error)
 	}, nil
 }
 
-// subject returns the user id in a token, which only the server can verify.
+// subject returns a token's user ID without verifying the signature.
 func subject(token string) (string, error) {
 	var claims auth.Claims
 	parts := strings.Split(token, ".")
@@ -117,15 +115,15 @@ func subject(token string) (string, error) {
 			return claims.User, nil
 		}
 	}
-	return "", usage("the token is invalid: it has no user id")
+	return "", usage("the token is invalid: it has no user ID")
 }
 
-// signToken signs claims with their tenant's key in the data folder.
+// signToken signs claims with the tenant's key from the data directory.
 func signToken(cfg config.Config, claims auth.Claims) (string, error) {
 	path := auth.OwnKeyPath(cfg.DataDir, claims.Tenant)
 	private, err := auth.ReadOwnKey(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("there is no key for tenant %s at %s; the server creates it when it starts with this data folder", claims.Tenant, path)
+		return "", fmt.Errorf("no key for tenant %s at %s; start the server with this data directory to create it", claims.Tenant, path)
 	}
 	if err != nil {
 		return "", err

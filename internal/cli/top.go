@@ -19,46 +19,46 @@ import (
 	"kith/internal/service/console"
 )
 
-// TopCmd shows how a server is.
+// TopCmd shows live server statistics.
 type TopCmd struct {
 	AdminFlags
 
-	Once bool `help:"Print once, and end."`
-	JSON bool `name:"json" help:"Print one line of JSON each time."`
+	Once bool `help:"Print once and exit."`
+	JSON bool `name:"json" help:"Print each update as one line of JSON."`
 }
 
-// Help is what `kith top --help` says below its first line.
+// Help returns the detailed help for `kith top`.
 func (TopCmd) Help() string {
 	return `Examples:
 
   kith top
   kith top --once --json | jq .now.send_ms
-  kith top --once --json | jq -e '.notices == []'      fails if something needs you
+  kith top --once --json | jq -e '.notices == []'      # fails if there are warnings
 
-Figures are those of the last half minute. One that is not known, such as the time of a message while nobody
-writes, is shown as a dash and missing in JSON. Ctrl-C ends it.`
+Statistics cover the last 30 seconds. Unavailable values, such as message latency on an idle server, appear as
+a dash and are omitted from JSON. Press Ctrl-C to stop.`
 }
 
 const (
-	// topEvery is the time between two refreshes, and topTimeout how long the server may take for one.
+	// topEvery is the refresh interval, and topTimeout is the timeout for each refresh.
 	topEvery, topTimeout = 2 * time.Second, 10 * time.Second
-	// sparkLength is how many earlier values are drawn beside a figure: a minute.
+	// sparkLength is the number of samples in a sparkline, which covers 1 minute.
 	sparkLength = 30
-	// topColumns is where sentences are broken.
+	// topColumns is the width at which text wraps.
 	topColumns = 78
 
-	// A terminal gets a screen of its own, without a cursor, that cuts long lines.
+	// Escape sequences for the alternate screen, with the cursor hidden and line wrapping off.
 	enterScreen, leaveScreen, clearScreen = "\x1b[?1049h\x1b[?25l\x1b[?7l", "\x1b[?7h\x1b[?25h\x1b[?1049l", "\x1b[H\x1b[J"
 )
 
-// Run shows it until Ctrl-C.
+// Run implements `kith top`.
 func (c *TopCmd) Run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	return c.Execute(ctx, os.Stdout)
 }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 	screen := !c.Once && !c.JSON && onTerminal(out)
 	if screen {
@@ -71,8 +71,8 @@ func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && screen && len(earlier) > 1: // It may be restarting.
-			_, err = fmt.Fprintf(out, "%sThe server does not answer; trying again.\n\n%s", clearScreen, indented(err.Error()))
+		case err != nil && screen && len(earlier) > 1: // The server may be restarting.
+			_, err = fmt.Fprintf(out, "%sThe server is not responding. Retrying…\n\n%s", clearScreen, indented(err.Error()))
 		case err != nil:
 		case c.JSON:
 			err = printJSON(out, o)
@@ -98,17 +98,17 @@ func (c *TopCmd) overview(ctx context.Context) (o console.Overview, err error) {
 	return o, err
 }
 
-// topLines are the figures on the screen, and the factor that gives each its unit.
+// topLines lists the displayed statistics. factor converts each value to its display unit.
 var topLines = []struct {
 	name, figure, format, unit string
 	factor                     float64
 }{
 	{"Connected", monitor.Connected, "%.0f", "devices", 1},
-	{"Messages", monitor.Messages, "%.1f", "a second", 1},
-	{"Send to durable", monitor.SendMs, "%.1f", "ms, p99", 1},
-	{"Write to disk", monitor.DiskMs, "%.1f", "ms, p99", 1},
-	{"Calls waiting", monitor.Waiting, "%.0f", "", 1},
-	{"Processor", monitor.CoresUsed, "%.2f", "cores", 1},
+	{"Messages", monitor.Messages, "%.1f", "per sec", 1},
+	{"Send latency", monitor.SendMs, "%.1f", "ms, p99", 1},
+	{"Disk latency", monitor.DiskMs, "%.1f", "ms, p99", 1},
+	{"Queued calls", monitor.Waiting, "%.0f", "", 1},
+	{"CPU", monitor.CoresUsed, "%.2f", "cores", 1},
 	{"Memory", monitor.Memory, "%.0f", "MB", 1e-6},
 	{"Free disk", monitor.Free, "%.1f", "GB", 1e-9},
 }
@@ -131,7 +131,7 @@ func topText(o console.Overview, earlier []monitor.Stats, p palette) string {
 		fmt.Fprintln(&b, strings.TrimRight(line, " "))
 	}
 	if len(o.Methods) > 0 {
-		fmt.Fprintf(&b, "\n%s\n", p.paint(faint, fmt.Sprintf("%-27s%10s%10s%10s%10s", "SLOWEST METHODS", "CALLS", "P50 MS", "P99 MS", "REFUSED")))
+		fmt.Fprintf(&b, "\n%s\n", p.paint(faint, fmt.Sprintf("%-27s%10s%10s%10s%10s", "SLOWEST METHODS", "CALLS", "P50 MS", "P99 MS", "ERRORS")))
 	}
 	for _, m := range o.Methods {
 		fmt.Fprintf(&b, "%-27s%10d%10.1f%10.1f%10d\n", m.Name, m.Calls, m.P50Ms, m.P99Ms, m.Refused)
@@ -158,7 +158,7 @@ func indented(text string) string {
 	return "  " + strings.Join(config.WrapText(text, topColumns), "\n  ")
 }
 
-// fitToTerminal returns the lines that the terminal has room for.
+// fitToTerminal truncates text to the height of the terminal.
 func fitToTerminal(text string) string {
 	lines := strings.Split(text, "\n")
 	if size, err := unix.IoctlGetWinsize(unix.Stdout, unix.TIOCGWINSZ); err == nil && size.Row > 0 {

@@ -21,43 +21,44 @@ import (
 	"kith/storage/objects"
 )
 
-// VerifyCmd finds damage and contradictions in a store.
+// VerifyCmd checks a store for corruption and inconsistencies.
 type VerifyCmd struct {
 	StoreFlags
 
-	Dir  string `arg:"" optional:"" help:"Store, data folder, backup folder, or s3:NAME. Default: the data folder of the configuration."`
-	Most int    `default:"100" placeholder:"N" help:"Print at most N problems, and count the others."`
+	Dir  string `arg:"" optional:"" help:"Store, data directory, backup directory or s3:NAME. Default: the configured data directory."`
+	Most int    `default:"100" placeholder:"N" help:"Print at most N problems. The rest are only counted."`
 	JSON bool   `name:"json" help:"Print the problems and counts as one line of JSON."`
 }
 
-// Help is what `kith verify --help` says below its first line.
+// Help returns the detailed help for `kith verify`.
 func (VerifyCmd) Help() string {
 	return `Examples:
 
-  kith verify                         the store in ./data of a stopped server
-  kith verify /backups/2026-03-01     a backup
-  kith verify s3:NAME -c kith.toml    a backup in S3, downloaded to TMPDIR
+  kith verify                         # the store in ./data of a stopped server
+  kith verify /backups/2026-03-01     # a backup
+  kith verify s3:NAME -c kith.toml    # a backup in S3, downloaded to TMPDIR
   kith verify --json | jq .problems
 
-It reads every row and changes nothing. It reports missing events, rows that cannot be read, wrong counts, and
-internal commands that can never be delivered. If the disk has damaged a file, it names the file and the
-conversations, and continues after the damage. It also reports the files of people that are missing, truncated or changed,
-if they belong in the backup or the data folder. For those in S3 or in files.dir, run kith files check --read on a running server.
-The exit code is 1 if there are problems.`
+Reads every row without modifying the store. It reports missing events, unreadable rows, incorrect counts and
+undeliverable internal commands. If a store file is damaged, it reports the file and the affected
+conversations, then continues. The exit code is 1 if there are problems.
+
+Uploaded files in the backup or data directory are also verified. For files in S3 or files.dir, run kith files
+check --read on a running server.`
 }
 
-// Run verifies.
+// Run implements `kith verify`.
 func (c *VerifyCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
-// A verifyReport is what --json prints.
+// verifyReport is the output of `kith verify --json`.
 type verifyReport struct {
 	OK       bool               `json:"ok"`
 	Store    string             `json:"store"`
 	Counts   entity.VerifyStats `json:"counts"`
-	Damaged  bool               `json:"damaged"`  // a part cannot be read
-	Problems []verifyProblem    `json:"problems"` // the first ones
+	Damaged  bool               `json:"damaged"`  // part of the store is unreadable
+	Problems []verifyProblem    `json:"problems"` // limited by --most
 
-	FilesChecked bool `json:"files_checked"` // all objects that the rows need were looked for
+	FilesChecked bool `json:"files_checked"` // all referenced objects were checked
 }
 
 type verifyProblem struct {
@@ -65,7 +66,7 @@ type verifyProblem struct {
 	Text   string `json:"text"`
 }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
 	if strings.HasPrefix(c.Dir, backup.S3Prefix) {
 		scratch, err := os.MkdirTemp("", "kith-verify-")
@@ -82,7 +83,7 @@ func (c *VerifyCmd) Execute(out, terminal io.Writer) error {
 	return c.report(dir, dir, out, terminal)
 }
 
-// report verifies the store in dir, which the output calls name.
+// report verifies the store in dir and prints the result, labeled with name.
 func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 	report, err := verify(dir, "", terminal, func(p entity.Problem, n int) error {
 		if c.JSON || n > c.Most {
@@ -101,7 +102,8 @@ func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 	} else {
 		note := ""
 		if report.OK && !report.FilesChecked {
-			note = "The files of people were not checked, because they are in another place: run kith files check on the running server.\n"
+			note = "Uploaded files were not checked because they are stored elsewhere. To check them, run kith files check " +
+				"on the running server.\n"
 		}
 		all := report.Counts
 		_, err = fmt.Fprintf(out, "%s%s: %s, %s, %s, %s, %s pending, %s; problems: %d\n", note, name, plural(all.Entities, "entity"), plural(all.Events, "event"),
@@ -111,7 +113,7 @@ func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 	case err != nil:
 		return err
 	case report.Damaged:
-		return fmt.Errorf("the store is damaged: restore a backup, or copy what is readable with `kith restore --salvage %s NEW-FOLDER`", name)
+		return fmt.Errorf("the store is damaged: restore a backup, or recover the readable data with `kith restore --salvage %s NEW-DIR`", name)
 	case n == 1:
 		return errors.New("the store has a problem")
 	case n > 0:
@@ -122,11 +124,11 @@ func (c *VerifyCmd) report(dir, name string, out, terminal io.Writer) error {
 
 // StoreFlags locate the store and the backups without a running server.
 type StoreFlags struct {
-	File string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its data folder and its backups. Default: $$KITH_CONFIG, or none."`
-	Set  []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
+	File string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the data directory and backups. Default: $$KITH_CONFIG."`
+	Set  []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 }
 
-// store is storeDir, but without a folder it takes the data folder of the configuration.
+// store is like storeDir, but an empty dir means the configured data directory.
 func (f StoreFlags) store(dir string) (string, error) {
 	if dir == "" {
 		cfg, err := config.Load(config.Flags{File: f.File, Set: f.Set}, os.Environ())
@@ -138,7 +140,7 @@ func (f StoreFlags) store(dir string) (string, error) {
 	return storeDir(dir)
 }
 
-// storeDir returns the folder of a store: dir itself, or the one in a data folder.
+// storeDir returns dir if it is a store, or the store inside dir if it is a data directory.
 func storeDir(dir string) (string, error) {
 	is, err := storage.IsStore(dir)
 	if err != nil || is {
@@ -151,8 +153,8 @@ func storeDir(dir string) (string, error) {
 	return "", fmt.Errorf("there is no store or backup in %s", dir)
 }
 
-// verify verifies the store of a stopped server. It calls found for each problem, with its
-// number from 1 on. The report has the first most problems. FilesDir may be empty: see objectsBeside.
+// verify checks the store of a stopped server. It calls found for each problem, numbered from 1, and most
+// limits how many problems the report includes. filesDir is optional; see objectsBeside.
 func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Problem, n int) error, most int) (report verifyReport, err error) {
 	registry, err := server.Registry()
 	if err != nil {
@@ -193,7 +195,7 @@ func verify(dir, filesDir string, terminal io.Writer, found func(p entity.Proble
 	if err == nil && !report.Damaged {
 		var unread error
 		if report.FilesChecked, unread = verifyObjects(registry.WithSecret(db.Secret()), view, dir, filesDir, problem); unread != nil {
-			problem(entity.Problem{Text: "the files of people cannot be checked: " + unread.Error()})
+			problem(entity.Problem{Text: "cannot check uploaded files: " + unread.Error()})
 		}
 	}
 	report.Counts.Problems = uint64(n)
@@ -224,8 +226,8 @@ func problemOf(p entity.Problem) verifyProblem {
 	return verifyProblem{Entity: p.Ref.String(), Text: p.Text}
 }
 
-// verifyObjects reports each object that the rows of a store need, and that is missing beside it, too short or changed.
-// It returns false if they need some that are kept in another place: in S3, or in the files.dir of a server.
+// verifyObjects reports each referenced object that is missing, truncated or corrupted. It returns false
+// if the objects could not be checked because they are in S3 or a custom files.dir.
 func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDir string, problem func(entity.Problem)) (checked bool, err error) {
 	dir, err := objectsBeside(store, filesDir)
 	if err != nil {
@@ -248,7 +250,7 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 		default:
 			if err := requireObject(source, o); err != nil {
 				reported[name] = true
-				problem(entity.Problem{Text: fmt.Sprintf("the object %s of a file is lost: %v", name, err)})
+				problem(entity.Problem{Text: fmt.Sprintf("file object %s is missing or damaged: %v", name, err)})
 			}
 		}
 		return nil
@@ -256,10 +258,10 @@ func verifyObjects(registry *entity.Registry, rows entity.Reader, store, filesDi
 	return checked && err == nil, err
 }
 
-// requireObject returns an error unless a store, which may be nil, has the bytes of an object.
+// requireObject returns an error unless source, which may be nil, holds an intact copy of o.
 func requireObject(source objects.Store, o feature.Object) error {
 	if source == nil {
-		return errors.New("there is no folder with objects")
+		return errors.New("the objects directory does not exist")
 	}
 	return files.Verify(context.Background(), source, files.Name(o.Tenant, o.Name), int64(o.Bytes), o.MatchesHash)
 }

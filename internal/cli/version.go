@@ -13,16 +13,16 @@ import (
 
 // VersionCmd prints the version.
 type VersionCmd struct {
-	JSON bool `name:"json" help:"Print one line of JSON."`
+	JSON bool `name:"json" help:"Print the result as one line of JSON."`
 }
 
-// Help is what `kith version --help` says below its first line.
+// Help returns the detailed help for `kith version`.
 func (VersionCmd) Help() string { return "Examples:\n\n  kith version --json" }
 
-// Run prints it.
+// Run implements `kith version`.
 func (c *VersionCmd) Run() error { return c.Execute(os.Stdout) }
 
-// Execute is Run with explicit inputs and outputs.
+// Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *VersionCmd) Execute(out io.Writer) error {
 	build := httpapi.ThisBuild(server.Version)
 	if c.JSON {
@@ -37,10 +37,10 @@ func (c *VersionCmd) Execute(out io.Writer) error {
 	if build.Commit != "" {
 		commit = ", commit " + build.Commit
 		if build.Modified {
-			commit += " and changes"
+			commit += "-dirty"
 		}
 		if build.Committed != "" {
-			commit += " of " + build.Committed
+			commit += " from " + build.Committed
 		}
 	}
 	_, err := fmt.Fprintf(out, "kith %s (%s, %s/%s, storage format %d%s)\n", build.Version, build.Go, runtime.GOOS, runtime.GOARCH, storage.FormatVersion, commit)

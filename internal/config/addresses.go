@@ -10,7 +10,8 @@ import (
 	"kith/gateway/socket"
 )
 
-// ConnectionsCeiling bounds max_connections. Linux allows a process 1,048,576 open files, unless fs.nr_open is raised.
+// ConnectionsCeiling is the upper limit for max_connections. By default (fs.nr_open), Linux allows
+// 1,048,576 open files per process.
 const ConnectionsCeiling = 1_000_000
 
 // IsPublic reports whether clients on other machines can reach the server, directly or through a proxy.
@@ -29,7 +30,7 @@ func isLoopbackURL(link string) bool {
 	return err == nil && ratelimit.IsLoopback(u.Hostname())
 }
 
-// publicListener returns the first address for clients that other machines can reach, or "".
+// publicListener returns the key and address of the first non-loopback client listener, or "".
 func (c Config) publicListener() string {
 	listeners := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}}
 	for _, d := range listeners {
@@ -41,15 +42,15 @@ func (c Config) publicListener() string {
 	return ""
 }
 
-// ForHTTP returns the address for HTTP.
+// ForHTTP returns the HTTP address, which defaults to the WebSocket address.
 func (l Listen) ForHTTP() string { return cmp.Or(l.HTTP, l.WS) }
 
-// Listeners returns the addresses for clients.
+// Listeners returns the client listeners and the protocols that each one accepts.
 func (l Listen) Listeners() []socket.Listener {
 	all := []socket.Listener{{Addr: l.WS, Protocols: socket.WebSocket}}
 	if l.ForHTTP() == l.WS {
 		all[0].Protocols |= socket.HTTP
-	} else { // A page connects to the address that it came from.
+	} else { // The web client opens its WebSocket on the address that served the page.
 		all = append(all, socket.Listener{Addr: l.HTTP, Protocols: socket.HTTP | socket.WebSocket})
 	}
 	if l.TCP != "" {
@@ -58,8 +59,8 @@ func (l Listen) Listeners() []socket.Listener {
 	return all
 }
 
-// URLOf returns the URL of an address for clients. scheme is the one without TLS. With TLS,
-// the host is the name in the certificate.
+// URLOf returns the URL for a client listener. scheme is "http", "ws" or "tcp". If TLS is configured, the
+// URL uses the secure scheme and the certificate's host name.
 func (c Config) URLOf(scheme, address string) string {
 	if !c.TLS.Set() {
 		return scheme + "://" + OnThisMachine(address)
@@ -92,8 +93,8 @@ func (c Config) ConfiguredURL(tenant string) string {
 // publicOrigin returns public_url in lower case and without a trailing slash.
 func (c Config) publicOrigin() string { return strings.ToLower(strings.TrimSuffix(c.PublicURL, "/")) }
 
-// OnThisMachine returns the address for connecting to a server on this machine that listens
-// on an address, which may mean all addresses.
+// OnThisMachine converts a listen address to an address that a local client can dial, by replacing a
+// wildcard host with 127.0.0.1.
 func OnThisMachine(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip.IsUnspecified()) {

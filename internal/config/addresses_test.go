@@ -44,7 +44,7 @@ func TestAddresses_ChangeLinksButNotRules(t *testing.T) {
 
 func TestPublicURL_MustBeRootOfHost(t *testing.T) {
 	for _, link := range []string{"https://example.com/chat/", "example.com", "*", "/", "wss://example.com", "https://a@example.com", "https://example.com?a"} {
-		if _, err := Load(Flags{}, []string{"KITH_PUBLIC_URL=" + link}); err == nil || !strings.Contains(err.Error(), "root of a host") {
+		if _, err := Load(Flags{}, []string{"KITH_PUBLIC_URL=" + link}); err == nil || !strings.Contains(err.Error(), "cannot be served under a path") {
 			t.Errorf("%s: error = %v", link, err)
 		}
 	}

@@ -23,146 +23,140 @@ import (
 	"kith/internal/service/translate"
 )
 
-// Config has the settings of a server. The toml tags are the keys in the TOML file. The
-// environment overrides the file, and flags override the environment. Every setting has a
-// default: see Default.
+// Config holds a server's settings. The toml tags are the keys in the configuration file. The environment
+// overrides the file, and flags override both. See Default for the defaults.
 type Config struct {
-	// DataDir is the folder of the store and of the keys that the server creates. Default
-	// "data", in the working directory.
+	// DataDir is the directory for the store and the server-generated keys. Default "data", relative to
+	// the working directory.
 	DataDir string `toml:"data_dir"`
-	// PublicURL is the address that users open, for example "https://chat.example.com", without
-	// a path. Links and passkeys use it. Set it behind a proxy. Default: the name in the TLS
-	// certificate, or else the address for HTTP.
+	// PublicURL is the URL that users open, without a path, such as "https://chat.example.com". It is used
+	// for links and passkeys. Set it if the server is behind a proxy. Default: the TLS certificate's host
+	// name, or else the HTTP address.
 	PublicURL string `toml:"public_url"`
-	// Listen has the addresses on which the server listens.
+	// Listen configures the addresses that the server listens on.
 	Listen Listen `toml:"listen"`
 	// TLS configures certificates.
 	TLS certs.Config `toml:"tls"`
-	// Operator has settings for those who run the server.
+	// Operator configures administrative access.
 	Operator Operator `toml:"operator"`
-	// Storage has the sizes of the store.
+	// Storage configures the store's memory and disk usage.
 	Storage Storage `toml:"storage"`
-	// Cluster is for servers with several nodes. A single one needs none of it: `kith cluster invite` makes it the
-	// first node of a cluster while it runs.
+	// Cluster configures replication across nodes. A single server needs none of these settings, and `kith
+	// cluster invite` can turn it into a cluster without a restart.
 	Cluster cluster.Settings `toml:"cluster"`
-	// Files says where images, voice, videos and documents are stored.
+	// Files configures storage for uploaded images, videos, voice messages and documents.
 	Files files.Config `toml:"files"`
-	// Backup has the schedule, retention and destination of backups.
+	// Backup configures the backup schedule, retention and destination.
 	Backup backup.Config `toml:"backup"`
-	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "standard".
-	// Configuring another tenant replaces it.
+	// Tenants are isolated apps, each with its own users and settings. If none are configured, the server
+	// has one tenant, "demo", with the "standard" profile.
 	Tenants map[string]Tenant `toml:"tenants"`
-	// Assistants are users for whom a model answers, by name. Default: none.
+	// Assistants are AI users backed by a language model, keyed by name. Default: none.
 	Assistants map[string]assistants.Config `toml:"assistants"`
-	// Origins are the web pages that may connect, for example "https://app.example.org" or
-	// "http://localhost:3000", or "*" for all. Only browsers send an origin, so this does not
-	// apply to other clients. Default: only pages from the server's own host and port.
+	// Origins lists the browser origins that may connect, such as "https://app.example.org" or
+	// "http://localhost:3000". Use "*" to allow all. Non-browser clients are not affected. Default: only
+	// the server's own host and port.
 	Origins []string `toml:"origins"`
-	// Web turns on the web client, at the address for HTTP. Default true.
+	// Web enables the web client on the HTTP address. Default true.
 	Web bool `toml:"web"`
-	// Docs turns on the API reference and the guides: /docs, /openapi.json and /llms.txt. Default true.
+	// Docs enables the API reference and guides at /docs, /openapi.json and /llms.txt. Default true.
 	Docs bool `toml:"docs"`
-	// Search turns on the index of messages, in the folder "index" of data_dir. Without it, a search
-	// only finds the latest messages of each conversation. Default true.
+	// Search enables the message search index in <data_dir>/index. Without it, search covers only the
+	// latest messages in each conversation. Default true.
 	Search bool `toml:"search"`
-	// MaxConnections bounds open WebSockets and raw TCP connections together. Default 10,000,
-	// or one for each 64 KiB of memory if that is less. The limit of open files
-	// (RLIMIT_NOFILE) must be large enough for these, for http.max_conns, for the store and
-	// for the internal listener; otherwise the server does not start.
+	// MaxConnections limits the total number of WebSocket and raw TCP connections. The server does not
+	// start unless the open file limit (RLIMIT_NOFILE) covers these connections, http.max_conns, the store
+	// and the internal listener. Default 10,000, capped at one per 64 KiB of memory.
 	MaxConnections int `toml:"max_connections"`
-	// MaxConnectionsPerAddress bounds those of one IPv4 address or one IPv6 network of 64
-	// bits. Default 200: an office behind one address. It does not apply to loopback. All
-	// connections through a proxy have its address, unless it is in trusted_proxies.
+	// MaxConnectionsPerAddress limits connections from one IPv4 address or IPv6 /64 network, except
+	// loopback. Connections through a proxy count against the proxy's address unless it is in
+	// trusted_proxies. Default 200, enough for an office behind NAT.
 	MaxConnectionsPerAddress int `toml:"max_connections_per_address"`
-	// TrustedProxies are the addresses and networks of proxies in front of this server, for
-	// example "10.0.0.7" or "10.0.0.0/8". The server uses the client addresses that they send,
-	// with the PROXY protocol (version 2) or in X-Forwarded-For, for limits by address. It
-	// refuses the PROXY protocol from others, and ignores their X-Forwarded-For. Default: none.
+	// TrustedProxies lists the IP addresses or CIDR ranges of your reverse proxies, such as "10.0.0.7" or
+	// "10.0.0.0/8". Per-address limits use the client address that these proxies send through PROXY
+	// protocol v2 or X-Forwarded-For. From any other source, the PROXY protocol is rejected and
+	// X-Forwarded-For is ignored. Default: none.
 	TrustedProxies []string `toml:"trusted_proxies"`
-	// MaxUnauthenticated bounds connections that have not sent a valid token yet. Default
-	// 3,000. They are closed after the longest tenants.*.policy.auth_timeout. If there are too
-	// many, each new one replaces the oldest one of the network that has the most.
+	// MaxUnauthenticated limits connections that have not yet sent a valid token. They time out after the
+	// longest tenants.*.policy.auth_timeout. At the limit, a new connection evicts the oldest
+	// unauthenticated connection from the busiest network. Default 3,000.
 	MaxUnauthenticated int `toml:"max_unauthenticated"`
-	// HTTP has limits for HTTP.
+	// HTTP configures limits for HTTP connections and requests.
 	HTTP httpapi.Config `toml:"http"`
-	// Log configures the log, which goes to standard error.
+	// Log configures logging to standard error.
 	Log Log `toml:"log"`
-	// ShutdownTimeout is how long a stopping server waits for clients to disconnect. Default
-	// 10 s: orchestrators kill after 30. Nothing that was acknowledged is lost if it is short.
+	// ShutdownTimeout is how long the server waits for clients to disconnect during shutdown. Acknowledged
+	// writes are safe regardless of this value. Default 10s, well within the 30 seconds that orchestrators
+	// usually allow.
 	ShutdownTimeout time.Duration `toml:"shutdown_timeout"`
 
-	// Mailbox and ClockSpeed are set by kith dev alone.
+	// Mailbox and ClockSpeed are set only by `kith dev`.
 	Mailbox    *signin.Mailbox `toml:"-"`
 	ClockSpeed uint16          `toml:"-"`
-	// Clock is set by tests that need a machine with a wrong one.
+	// Clock replaces the system clock in tests.
 	Clock host.Clock `toml:"-"`
-	// Rehearsal says that the data folder is marked as a copy to try out.
+	// Rehearsal is true if the data directory is a test copy from `kith restore --rehearsal`.
 	Rehearsal bool `toml:"-"`
 }
 
-// Listen has addresses in the form "host:port". An empty host means all addresses of the
-// machine; port 0 means any free port. By default the server only listens on loopback.
+// Listen holds addresses in "host:port" form. An empty host means all interfaces, and port 0 picks a free
+// port. By default, the server listens only on loopback.
 type Listen struct {
-	// WS is for WebSockets, at /connection/websocket. Default "127.0.0.1:8000".
+	// WS is the address for WebSocket connections to /connection/websocket. Default "127.0.0.1:8000".
 	WS string `toml:"ws"`
-	// TCP is for Kith's own clients, which use the same protocol over raw TCP. Default: none.
-	// The documentation uses "127.0.0.1:8003".
+	// TCP is the address for Kith clients that use raw TCP instead of WebSocket, such as "127.0.0.1:8003".
+	// Default: disabled.
 	TCP string `toml:"tcp"`
-	// HTTP is for the web client and for methods over HTTP. It also accepts WebSockets.
+	// HTTP is the address for the web client and the HTTP API. It also accepts WebSocket connections.
 	// Default: the same address as ws.
 	HTTP string `toml:"http"`
-	// Internal is for load balancers (/healthz, /readyz and /version need no token), for
-	// Prometheus (/metrics needs one), and for the operator's commands, which ask there for
-	// the path of operator.socket. Default "127.0.0.1:8002".
+	// Internal is the address for health checks (/healthz, /readyz and /version) and Prometheus (/metrics,
+	// which requires a token). Operator commands also use it to discover operator.socket. Default
+	// "127.0.0.1:8002".
 	Internal string `toml:"internal"`
-	// Insecure allows clients on other machines to send tokens without TLS and without a
-	// trusted proxy. Anybody on the network path can then read the tokens and act as those
-	// users. Default false.
+	// Insecure allows remote clients to connect without TLS or a trusted proxy. Anyone on the network path
+	// can then steal tokens and impersonate users. Default false.
 	Insecure bool `toml:"insecure"`
-	// Shared lets several nodes of one cluster on one machine listen at the same ws, tcp and
-	// http, for more connections than one process may have. Linux spreads new connections
-	// over them (SO_REUSEPORT). All must run as the same user. Default false: a server whose
-	// address is taken does not start.
+	// Shared allows several cluster nodes on one machine to listen on the same ws, tcp and http addresses
+	// (SO_REUSEPORT), so that they can exceed the connection limit of a single process. All nodes must run
+	// as the same user. Default false, so the server fails to start if an address is in use.
 	Shared bool `toml:"shared"`
 }
 
-// Operator has settings for those who run the server. Only they have access to backups, dead
-// letters, profiles and everything else that contains messages.
+// Operator configures administrative access. Only operators can access backups, dead letters, profiles and
+// other data that may contain messages.
 type Operator struct {
-	// Socket is the Unix socket for the operator's commands. Only root and the server's own
-	// user can use it. Default: operator.sock in data_dir.
+	// Socket is the Unix socket for operator commands. Only root and the user who runs the server can
+	// connect. Default: <data_dir>/operator.sock.
 	Socket string `toml:"socket"`
-	// Names are host names, for example "kith", that requests to listen.internal may use, in
-	// addition to IP addresses and localhost. Others are refused, so that web pages cannot
-	// use the operator's browser to send requests. Default: none.
+	// Names lists the host names, such as "kith", that listen.internal accepts in addition to IP addresses
+	// and localhost. Other names are rejected to prevent DNS rebinding attacks. Default: none.
 	Names []string `toml:"names"`
-	// MetricsTokenFile is a file with a secret of at least 32 bytes that only its owner can
-	// read (mode 0600). Requests with this secret as a bearer token can read /metrics.
-	// Default: none; then metrics are only at the socket.
+	// MetricsTokenFile is a file containing the bearer token for /metrics. The token must be at least 32
+	// bytes, and the file must have mode 0600. Default: none, so metrics are available only on the
+	// operator socket.
 	MetricsTokenFile string `toml:"metrics_token_file"`
 }
 
 // Storage configures the store. Sizes in bytes can be written as "64MiB" or "1GiB".
 type Storage struct {
-	// CacheBytes is the memory for cached data from the disk. Default 256 MiB, enough for
-	// about a million messages, or an eighth of the memory of the machine or the cgroup if
-	// that is less.
+	// CacheBytes is the size of the block cache. Default 256 MiB (about 1 million messages), capped at 1/8
+	// of the machine's or cgroup's memory.
 	CacheBytes int64 `toml:"cache_bytes"`
-	// MemTableBytes is the amount of writes that are collected in memory before they go to a
-	// file. Default 64 MiB, or a sixty-fourth of the memory if that is less. Up to four times
-	// as much is used while files are being written.
+	// MemTableBytes is the size of the in-memory write buffer. Up to 4 buffers can be in use during
+	// flushes. Default 64 MiB, capped at 1/64 of memory.
 	MemTableBytes int64 `toml:"mem_table_bytes"`
-	// MinFreeBytes is the free disk space below which the server refuses writes. Default
-	// 1 GiB, which compactions may need. With 0 it never refuses, and stops when the disk is
-	// full.
+	// MinFreeBytes is the free disk space below which the server rejects writes. With 0, the server
+	// accepts writes until the disk is full, and then stops. Default 1 GiB, which leaves room for
+	// compactions.
 	MinFreeBytes int64 `toml:"min_free_bytes"`
-	// PurgeEvery is how often the bytes of everything that was erased, revoked or has expired are
-	// removed from the files of the store, from 1h to 30d. That rewrites most of the store. After an
-	// erasure it happens earlier, as far as a hundredth of a core allows. Default 24h.
+	// PurgeEvery is how often erased, revoked and expired data is physically removed from disk, from 1h to
+	// 30d. A purge rewrites most of the store. Erasing a user triggers an earlier purge, within a budget
+	// of 1% of a CPU core. Default 24h.
 	PurgeEvery time.Duration `toml:"purge_interval"`
 }
 
-// Log configures the log.
+// Log configures logging.
 type Log struct {
 	// Level is the lowest level that is logged: debug, info, warn or error. Default info.
 	Level slog.Level `toml:"level"`
@@ -170,69 +164,69 @@ type Log struct {
 	Format string `toml:"format"`
 }
 
-// A Tenant is one isolated customer.
+// A Tenant is an isolated app with its own users and settings.
 type Tenant struct {
 	// Profile is the built-in policy profile. It is required, except for a single tenant
 	// "demo", whose default is "standard" ("dev" with `kith dev`).
 	Profile string `toml:"profile"`
-	// Policy has the settings of the profile, which can be changed one by one.
+	// Policy overrides individual settings of the profile.
 	Policy policy.Policy `toml:"policy"`
-	// Accounts says who knows the users: "own" if your app signs their tokens, "kith" if people sign up
-	// and in here, as the section sign_in says. Default: "own", but "kith" with `kith dev`.
+	// Accounts selects who manages user accounts: "own" if your app issues the tokens, or "kith" if users
+	// sign up and sign in through Kith (see sign_in). Default "own", or "kith" with `kith dev`.
 	Accounts string `toml:"accounts"`
-	// SignIn says how.
+	// SignIn configures the sign-in methods for accounts = "kith".
 	SignIn signin.Config `toml:"sign_in"`
-	// Audience must be in the claim "aud" of tokens. Default: the claim is not checked. Set
-	// it if the issuer also signs tokens for other servers.
+	// Audience is the value that a token's "aud" claim must contain. Set it if your issuer also signs
+	// tokens for other services. Default: the claim is not checked.
 	Audience string `toml:"audience"`
-	// Keys verify the tenant's tokens. Default: a key that the server creates in
-	// <data_dir>/keys, and that `kith token` uses on the server's machine.
+	// Keys verify the tenant's tokens. Default: a key that the server generates in <data_dir>/keys, which
+	// `kith token` signs with.
 	Keys KeyFiles `toml:"keys"`
-	// Terms is a folder with the texts that people accept, by version and language. Package
-	// policies describes its form. Default: Kith's own text about privacy. It is read at the
-	// start; policy.accept_terms says whether people have to accept it.
+	// Terms is a directory containing your terms and privacy policy, by version and language (see
+	// internal/legal for the layout). It is read at startup. policy.accept_terms controls whether users
+	// must accept the terms. Default: Kith's built-in privacy notice.
 	Terms string `toml:"terms"`
-	// Areas is a file from `kith geo areas`, with the areas in which people nearby are shown. It is
-	// read at the start. Default: a map that is built in.
+	// Areas is the area map for people nearby, as created by `kith geo areas`. It is read at startup.
+	// Default: the built-in map.
 	Areas string `toml:"areas"`
-	// RunBy says who runs the server and how to reach them, for example "Harbour Club,
-	// help@harbour.example". People see it while they are suspended, frozen or too young.
+	// RunBy is the operator's name and contact details, such as "Harbor Club, help@harbor.example". It is
+	// shown to users who are suspended, frozen or underage.
 	RunBy string `toml:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `toml:"webhook"`
-	// Scanner looks at each file before others can fetch it. Default: none.
+	// Scanner checks each uploaded file before other users can download it. Default: none.
 	Scanner files.Scanner `toml:"scanner"`
-	// Translator translates messages for people who turn that on. Default: none.
+	// Translator translates messages for users who opt in. Default: none.
 	Translator translate.Translator `toml:"translator"`
-	// Transcriber writes down voice messages for people who turn that on. Default: none.
+	// Transcriber transcribes voice messages for users who opt in. Default: none.
 	Transcriber translate.Transcriber `toml:"transcriber"`
-	// Processors has the names and the privacy policies of those who get data, by their ids in the
-	// register. Who is in the register follows from the other settings.
+	// Processors sets the name and privacy policy shown for each data processor, keyed by processor ID.
+	// The list of processors is derived from the other settings.
 	Processors map[string]processors.Label `toml:"processors"`
-	// Push has the providers of notifications. Default: Web Push only, which needs no settings.
+	// Push configures push notification providers. Default: Web Push only, which needs no setup.
 	Push push.Config `toml:"push"`
-	// Review says who reviews the questions to assistants, and their answers. Default: only rules about self-harm.
+	// Review configures moderation of assistant prompts and answers. Default: only the built-in self-harm
+	// rules.
 	Review moderation.Config `toml:"review"`
 }
 
-// KeyFiles has the files with a tenant's keys. Relative paths begin at the working directory.
-// A token must use the algorithm for which its key is listed.
+// KeyFiles holds the paths of a tenant's token verification keys. Relative paths are resolved against the
+// working directory. A token's algorithm must match the setting that lists its key.
 type KeyFiles struct {
-	// EdDSA, RS256 and ES256 are public keys in PEM.
+	// EdDSA, RS256 and ES256 are PEM files containing public keys.
 	EdDSA string `toml:"eddsa"`
 	RS256 string `toml:"rs256"`
 	ES256 string `toml:"es256"`
-	// HS256 is a file with a secret of at least 32 bytes that only its owner can read (mode
-	// 0600).
+	// HS256 is a file containing a shared secret of at least 32 bytes. It must have mode 0600.
 	HS256 string `toml:"hs256"`
-	// JWKS is a file with a set of public keys, selected by the key id (kid) of tokens. Like
-	// the others it is read at the start and on SIGHUP; removed keys are invalid at once.
+	// JWKS is a JSON Web Key Set file. A token's "kid" header selects the key. All key files are read at
+	// startup and on SIGHUP, when removed keys immediately stop working.
 	JWKS string `toml:"jwks"`
 }
 
 // Default returns the default configuration.
 func Default() Config {
-	pol, _ := policy.Profile(DefaultProfile) // A built-in one.
+	pol, _ := policy.Profile(DefaultProfile) // The default profile always exists.
 	return Config{
 		DataDir: "data",
 		Listen:  Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},

@@ -17,16 +17,15 @@ import (
 	"kith/actors/policy"
 )
 
-// A problem is one thing that is wrong in a configuration.
+// A problem is an error in one setting.
 type problem struct {
-	key     string // dotted
-	text    string // what is wrong with it, to be read after the key
-	nearest string // the key that was perhaps meant
+	key     string // dotted path, such as "listen.ws"
+	text    string // the message, which follows the key
+	nearest string // a suggested key, if any
 }
 
-// decode fills c from a tree of settings, by the toml tags. It accepts no key
-// that is not a field, and of each kind of value only what a person would mean:
-// libraries that convert everything turn 1.5 into 1 and a typing error into 0.
+// decode fills c from a tree of settings, using the toml tags. It rejects unknown keys and lossy
+// conversions, unlike weakly typed decoders that would turn 1.5 into 1 or a typo into 0.
 func decode(c *Config, tree map[string]any) []problem {
 	var d decoder
 	d.section(reflect.ValueOf(c).Elem(), tree, "")
@@ -39,7 +38,7 @@ func (d *decoder) refuse(key, format string, args ...any) {
 	d.problems = append(d.problems, problem{key: key, text: fmt.Sprintf(format, args...)})
 }
 
-// section fills a struct.
+// section decodes value into the struct dst.
 func (d *decoder) section(dst reflect.Value, value any, key string) {
 	tree, ok := value.(map[string]any)
 	if !ok {
@@ -70,7 +69,7 @@ func (d *decoder) section(dst reflect.Value, value any, key string) {
 	}
 }
 
-// value sets what is no section.
+// value decodes a single setting into dst and reports whether it is valid.
 func (d *decoder) value(dst reflect.Value, value any, key string) (ok bool) {
 	want := assign(dst, value, key[strings.LastIndexByte(key, '.')+1:])
 	if want != "" {
@@ -79,7 +78,7 @@ func (d *decoder) value(dst reflect.Value, value any, key string) (ok bool) {
 	return want == ""
 }
 
-// policy sets keys that features and transports have declared.
+// policy decodes the policy keys that features and transports declare.
 func (d *decoder) policy(p *policy.Policy, tree map[string]any, key string) {
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
 		k := policy.KeyOf(name)
@@ -93,19 +92,19 @@ func (d *decoder) policy(p *policy.Policy, tree map[string]any, key string) {
 	}
 }
 
-// tenants fills the map of tenants. A tenant begins with its profile's policy,
-// whatever the order of its keys.
+// tenants decodes the tenant map. Each tenant's profile is applied before its policy overrides, regardless
+// of key order.
 func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 	tree, ok := value.(map[string]any)
 	if !ok {
-		d.refuse(key, "is a section of tenants, as [tenants.%s]", demoTenant)
+		d.refuse(key, "must contain one section per tenant, such as [tenants.%s]", demoTenant)
 		return
 	}
 	tenants := map[string]Tenant{}
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
 		at := join(key, name)
 		if !tenantName.MatchString(name) {
-			d.refuse(at, "is no name for a tenant: %s", tenantRule)
+			d.refuse(at, "is not a valid tenant name: %s", tenantRule)
 			continue
 		}
 		var t Tenant
@@ -125,11 +124,11 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 	dst.Set(reflect.ValueOf(tenants))
 }
 
-// named fills a map of sections.
+// named decodes a map of named sections, such as [assistants.NAME].
 func (d *decoder) named(dst reflect.Value, value any, key string) {
 	tree, ok := value.(map[string]any)
 	if !ok {
-		d.refuse(key, "has a section for each name, as [%s.NAME]", key)
+		d.refuse(key, "must contain named sections, such as [%s.NAME]", key)
 		return
 	}
 	dst.Set(reflect.MakeMap(dst.Type()))
@@ -140,7 +139,7 @@ func (d *decoder) named(dst reflect.Value, value any, key string) {
 	}
 }
 
-// unknown refuses a key that is no field, and looks for what was meant.
+// unknown reports an unknown key and suggests a similar one.
 func (d *decoder) unknown(section reflect.Type, key, name string) {
 	p := problem{key: join(key, name), text: "is not a setting"}
 	siblings := keysBelow(section)
@@ -151,14 +150,14 @@ func (d *decoder) unknown(section reflect.Type, key, name string) {
 	case best != "":
 		p.nearest = join(key, best)
 	default:
-		p.text += "; the settings there are " + strings.Join(siblings, ", ")
+		p.text += "; valid settings are " + strings.Join(siblings, ", ")
 	}
 	d.problems = append(d.problems, p)
 }
 
-// sameName is the full key of the setting that is called name in whatever
-// section outside the tenants, or with the section before it and one underscore:
-// listen_ws, which is easily written for listen.ws in the environment.
+// sameName looks for name in the top-level sections other than tenants, and returns its full key or "". It
+// also matches listen_ws to listen.ws, because a single underscore is a common mistake in environment
+// variables.
 func sameName(name string) string {
 	root := reflect.TypeFor[Config]()
 	for i := range root.NumField() {
@@ -172,7 +171,7 @@ func sameName(name string) string {
 	return ""
 }
 
-// fieldOf is the field of a struct that has the key name.
+// fieldOf returns the field of struct v whose toml tag is name.
 func fieldOf(v reflect.Value, name string) (reflect.Value, bool) {
 	for i := range v.NumField() {
 		if tag := v.Type().Field(i).Tag.Get("toml"); tag == name && tag != "-" {
@@ -199,7 +198,7 @@ func keysBelow(t reflect.Type) []string {
 	return keys
 }
 
-// policySettings are the keys of policies that a configuration can set.
+// policySettings returns the policy keys that operators can configure.
 func policySettings() []*policy.Key {
 	return slices.DeleteFunc(policy.Keys(), func(k *policy.Key) bool { return k.ServerSet })
 }
@@ -213,7 +212,7 @@ func join(section, name string) string {
 	return section + "." + name
 }
 
-// quote shows a value as it was given, if it is short.
+// quote formats a value for an error message, omitting long values.
 func quote(value any) string {
 	const most = 60 // bytes
 	text := fmt.Sprint(value)
@@ -226,8 +225,8 @@ func quote(value any) string {
 	return text
 }
 
-// assign sets a field to a value. If it cannot, it says what would be possible.
-// Text is understood for every kind: it is all that the environment has.
+// assign stores value in dst. On failure, it returns a description of the expected type. Every type
+// accepts a string, because environment variables are always strings.
 func assign(dst reflect.Value, value any, name string) (want string) {
 	if u, ok := dst.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		text, isText := value.(string)
@@ -240,13 +239,13 @@ func assign(dst reflect.Value, value any, name string) (want string) {
 	switch field := dst.Addr().Interface().(type) {
 	case *string:
 		*field, ok = value.(string)
-		want = "text in quotes"
+		want = "a quoted string"
 	case *bool:
 		*field, ok = toBool(value)
 		want = "true or false"
 	case *time.Duration:
 		*field, ok = ParseDuration(value)
-		want = "a duration as 30s, 5m, 24h or 30d, or \"unlimited\" where there may be no limit"
+		want = "a duration such as 30s, 5m, 24h or 30d, or \"unlimited\" if the setting allows it"
 	case *int:
 		var n int64
 		n, ok = ParseInt(value, name)
@@ -257,7 +256,7 @@ func assign(dst reflect.Value, value any, name string) (want string) {
 		want = WantInt(name)
 	case *[]string:
 		*field, ok = toList(value)
-		want = "a list of texts"
+		want = "a list of strings"
 	default:
 		panic("config: no conversion to " + dst.Type().String())
 	}
@@ -277,24 +276,24 @@ func toBool(value any) (b, ok bool) {
 	return false, false
 }
 
-// isBytes reports whether a number counts bytes, by the end of its name.
+// isBytes reports whether the named setting is a size in bytes.
 func isBytes(name string) bool { return strings.HasSuffix(name, "_bytes") }
 
-// WantInt says what ParseInt accepts for a setting.
+// WantInt describes the values that ParseInt accepts for the named setting, for error messages.
 func WantInt(name string) string {
 	if isBytes(name) {
-		return "a number of bytes, or text as \"64KiB\", \"256MiB\" or \"1GiB\""
+		return "a number of bytes or a size such as \"64KiB\", \"256MiB\" or \"1GiB\""
 	}
 	return "a whole number"
 }
 
-// byteUnits are the units of sizes.
 var byteUnits = []struct {
 	suffix string
 	bytes  int64
 }{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}}
 
-// ParseInt returns the value of a setting that is a number. If its name says that it counts bytes, it may have a unit.
+// ParseInt parses an integer setting from an int64 or a string. If name ends in "_bytes", the string may
+// have a KiB, MiB or GiB suffix.
 func ParseInt(value any, name string) (int64, bool) {
 	switch value := value.(type) {
 	case int64:
@@ -316,7 +315,8 @@ func ParseInt(value any, name string) (int64, bool) {
 	}
 }
 
-// ParseDuration understands what time.ParseDuration does, days, 0, and "unlimited".
+// ParseDuration parses a nonnegative duration. In addition to the syntax of time.ParseDuration, it accepts
+// whole days ("30d"), the integer 0 and "unlimited".
 func ParseDuration(value any) (time.Duration, bool) {
 	text, ok := value.(string)
 	if !ok {
@@ -334,7 +334,7 @@ func ParseDuration(value any) (time.Duration, bool) {
 	return d, err == nil && d >= 0
 }
 
-// toList understands a list of texts, or one text with commas.
+// toList accepts a list of strings or one comma-separated string.
 func toList(value any) ([]string, bool) {
 	switch value := value.(type) {
 	case string:
@@ -360,8 +360,8 @@ func toList(value any) ([]string, bool) {
 	}
 }
 
-// nearest is the candidate that takes the fewest edits to become name, if they
-// are few enough for a typing error: two, or a third of a longer name.
+// nearest returns the candidate closest to name, or "" if none is a plausible typo. It allows 2 edits, or
+// a third of the name's length if that is greater.
 func nearest(name string, candidates []string) string {
 	best, least := "", max(2, len(name)/3)+1
 	for _, c := range candidates {
@@ -372,7 +372,7 @@ func nearest(name string, candidates []string) string {
 	return best
 }
 
-// EditDistance is the Levenshtein distance of two texts, in bytes.
+// EditDistance returns the bytewise Levenshtein distance between a and b.
 func EditDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

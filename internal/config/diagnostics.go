@@ -17,7 +17,7 @@ import (
 // Diagnostic is a configuration error with its file and line.
 type Diagnostic struct {
 	File string `json:"file,omitempty"`
-	Line int    `json:"line,omitempty"` // 0: not in the file
+	Line int    `json:"line,omitempty"` // zero if the error is not in the file
 	Text string `json:"text"`
 }
 
@@ -30,18 +30,19 @@ func (d Diagnostic) String() string {
 	}
 }
 
-// Check returns the name of the configuration file, the errors in the settings and in the files that they name, and warnings.
+// Check validates the configuration and the files that it references. It returns the configuration file's
+// name, the errors and the warnings.
 func Check(flags Flags, environ []string) (file string, faults []Diagnostic, warnings []string) {
 	config, err := Load(flags, environ)
 	if err == nil {
 		err = config.ReadFiles()
 		warnings = append(config.Warnings(), config.MissingTenantWarnings(datadir.ReadTenants(config.DataDir))...)
 	}
-	l, _ := fileLayer(flags.File, environ) // If it cannot be read, err says so.
+	l, _ := fileLayer(flags.File, environ) // Load already reported any read error.
 	return l.name, locateErrors(l.name, err), warnings
 }
 
-// ReadFiles checks the files with keys, certificates, tokens and terms.
+// ReadFiles validates the key, certificate, token and terms files that c references.
 func (c Config) ReadFiles() error {
 	_, _, err := c.Policies()
 	errs := []error{c.TLS.Check(time.Now()), err}
@@ -61,7 +62,8 @@ func (c Config) ReadFiles() error {
 		keys, err := c.Tenants[name].Keys.Load()
 		for _, other := range slices.Sorted(maps.Keys(known)) {
 			if auth.SharedSecret(keys, known[other]) {
-				errs = append(errs, fmt.Errorf("tenants.%s.keys: hs256 has the same secret as tenant %s, so each could sign tokens for users of the other", name, other))
+				errs = append(errs, fmt.Errorf("tenants.%s.keys: hs256 has the same secret as tenant %s, so either tenant "+
+					"could forge the other's tokens", name, other))
 			}
 		}
 		known[name] = keys
@@ -83,20 +85,20 @@ func (c Config) ReadFiles() error {
 	return errors.Join(errs...)
 }
 
-// locateErrors splits an error into its lines, and finds the line of the file for each.
+// locateErrors converts each line of err to a Diagnostic with the offending setting's position in file.
 func locateErrors(file string, err error) []Diagnostic {
 	faults := []Diagnostic{}
 	if err == nil {
 		return faults
 	}
-	text, _ := os.ReadFile(file) // Without it there are no lines.
+	text, _ := os.ReadFile(file) // If the file is unreadable, omit line numbers.
 	lines := keyLines(string(text))
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimSpace(line)
 		f := Diagnostic{Text: line}
 		said := strings.TrimPrefix(line, file+": ")
 		key, _, _ := strings.Cut(said, " ")
-		// Errors in the environment or in flags begin with another name, which is not found.
+		// Errors from the environment or flags start with the source's name, so they match no key.
 		if n := lineOf(lines, strings.TrimSuffix(key, ":")); n != 0 && file != "" {
 			f.File, f.Line, f.Text = file, n, said
 		}
@@ -124,7 +126,7 @@ func keyLines(text string) map[string]int {
 	return at
 }
 
-// normalizeKey is a key without quotes and spaces.
+// normalizeKey strips quotes and whitespace from a key.
 func normalizeKey(key string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune("\"' \t", r) {
@@ -134,8 +136,8 @@ func normalizeKey(key string) string {
 	}, key)
 }
 
-// lineOf is the line of a key, or else that of the section around it. The problems
-// of a policy are about its profile, too, if they are about a default.
+// lineOf returns the line number of key, or of its nearest enclosing section if the file does not set it.
+// It returns 0 if neither is found.
 func lineOf(lines map[string]int, key string) int {
 	for key != "" {
 		if n := lines[key]; n != 0 {

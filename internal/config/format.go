@@ -13,25 +13,23 @@ import (
 	"kith/actors/policy"
 )
 
-// redacted stands for a secret.
+// redacted replaces secret values in output.
 const redacted = "(not shown)"
 
-// A section is a section of the configuration: its own values, then the sections
-// in it, both in the order of their declaration.
+// A section holds the settings and subsections of one TOML table, in declaration order.
 type section struct {
-	key    string // dotted; empty: the top
+	key    string // dotted path; empty for the root
 	values []setting
 	below  []section
 }
 
-// A setting is one value by its name.
 type setting struct {
 	name  string
 	value reflect.Value
-	field reflect.StructField // not of the keys of a policy
+	field reflect.StructField // zero for policy keys
 }
 
-// sectionOf lists what a struct of the configuration holds.
+// sectionOf converts a configuration struct to a section.
 func sectionOf(v reflect.Value, key string) section {
 	s := section{key: key}
 	if pol, ok := v.Interface().(policy.Policy); ok {
@@ -58,7 +56,7 @@ func sectionOf(v reflect.Value, key string) section {
 	return s
 }
 
-// Text is a configuration as a TOML file, without its secrets.
+// Text returns c as TOML, with secrets redacted.
 func Text(c Config) string {
 	var b strings.Builder
 	sectionOf(reflect.ValueOf(c), "").text(&b)
@@ -77,7 +75,7 @@ func (s section) text(b *strings.Builder) {
 	}
 }
 
-// Tree is a configuration as JSON has it, without its secrets.
+// Tree returns c as nested maps for JSON encoding, with secrets redacted.
 func Tree(c Config) map[string]any {
 	return sectionOf(reflect.ValueOf(c), "").tree()
 }
@@ -89,7 +87,7 @@ func (s section) tree() map[string]any {
 	}
 	for _, below := range s.below {
 		into, path := tree, strings.Split(strings.TrimPrefix(below.key[len(s.key):], "."), ".")
-		for _, name := range path[:len(path)-1] { // tenants
+		for _, name := range path[:len(path)-1] { // Create intermediate maps, such as "tenants".
 			next, ok := into[name].(map[string]any)
 			if !ok {
 				next = map[string]any{}
@@ -102,7 +100,7 @@ func (s section) tree() map[string]any {
 	return tree
 }
 
-// Flat is every value of a configuration by its dotted key, without its secrets.
+// Flat returns every setting's TOML value by dotted key, with secrets redacted.
 func Flat(c Config) map[string]string {
 	values := map[string]string{}
 	for todo := []section{sectionOf(reflect.ValueOf(c), "")}; len(todo) > 0; todo = todo[1:] {
@@ -114,8 +112,7 @@ func Flat(c Config) map[string]string {
 	return values
 }
 
-// displayValue is the value as a person writes it in the file: text, a number, true or
-// false, or a list of texts.
+// displayValue returns the value in its configuration file form: a string, int64, bool or []string.
 func (s setting) displayValue() any {
 	switch v := s.value.Interface().(type) {
 	case time.Duration:
@@ -141,8 +138,8 @@ func (s setting) displayValue() any {
 	}
 }
 
-// withoutSecret is a value, unless its name says that it is for nobody's eyes. A
-// URL is shown without its password and its query, which may have a key.
+// withoutSecret redacts value if name indicates a secret. In a URL, it redacts the credentials and the
+// query, which may contain an API key.
 func withoutSecret(name, value string) string {
 	last := name[strings.LastIndexByte(name, '_')+1:]
 	if value != "" && slices.Contains([]string{"secret", "secrets", "password", "token"}, last) {
@@ -161,8 +158,7 @@ func withoutSecret(name, value string) string {
 	return u.String()
 }
 
-// DurationText is a duration as it is written in the file: the largest unit that
-// leaves no rest.
+// DurationText formats d for the configuration file, using the largest unit that divides it evenly.
 func DurationText(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
@@ -182,7 +178,7 @@ func DurationText(d time.Duration) string {
 	return d.String()
 }
 
-// toml is the value as the file has it.
+// toml formats the value as a TOML literal.
 func (s setting) toml() string {
 	switch v := s.displayValue().(type) {
 	case int64:
@@ -203,7 +199,7 @@ func (s setting) toml() string {
 	}
 }
 
-// bytesText is a size in the largest unit that leaves no rest.
+// bytesText formats a size using the largest unit that divides it evenly.
 func bytesText(n int64) string {
 	for _, unit := range slices.Backward(byteUnits) {
 		if n != 0 && n%unit.bytes == 0 {
@@ -213,7 +209,7 @@ func bytesText(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// tomlString quotes a text as TOML does; its escapes are not all of Go's.
+// tomlString quotes s for TOML, which does not support all the escapes of strconv.Quote.
 func tomlString(s string) string {
 	var b strings.Builder
 	b.WriteByte('"')

@@ -13,10 +13,10 @@ import (
 	"kith/storage/keyfile"
 )
 
-// Set reports whether there are any files.
+// Set reports whether any key file is configured.
 func (f KeyFiles) Set() bool { return f != KeyFiles{} }
 
-// Load reads the keys. Every error names its file.
+// Load reads the keys. Each error includes the file's path.
 func (f KeyFiles) Load() ([]auth.Key, error) {
 	var keys []auth.Key
 	var errs []error
@@ -40,8 +40,8 @@ func (f KeyFiles) Load() ([]auth.Key, error) {
 	return keys, nil
 }
 
-// VerifierKeys returns the keys that verify the tokens of a tenant: the configured ones, or
-// else the one in the data folder, which is created at the first start.
+// VerifierKeys returns the keys that verify a tenant's tokens. If none are configured, it returns the
+// server-generated key.
 func (c Config) VerifierKeys(tenant string) ([]auth.Key, error) {
 	if files := c.Tenants[tenant].Keys; files.Set() {
 		return files.Load()
@@ -53,8 +53,9 @@ func (c Config) VerifierKeys(tenant string) ([]auth.Key, error) {
 	return []auth.Key{auth.OwnKey(private)}, nil
 }
 
-// OwnKey returns the key that the server has made for a tenant, or makes the first one. It refuses another key than
-// last time: that would sign everybody out, and a damaged key is still a valid one.
+// OwnKey returns a tenant's server-generated key, creating it on first use. It fails if the key does not
+// match its recorded fingerprint. A corrupted key would otherwise look valid and silently sign everyone
+// out.
 func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	path, noted := auth.OwnKeyPath(c.DataDir, tenant), filepath.Join(c.DataDir, datadir.Fingerprints, tenant)
 	want, err := keyfile.Read(noted)
@@ -70,19 +71,20 @@ func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	case err == nil && first:
 		return key, keyfile.Make(noted, []byte(datadir.Fingerprint(key)))
 	case err == nil && datadir.Fingerprint(key) != string(want), errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s is missing, damaged or another key than before; put the old one back, "+
-			"or delete %s to go on with a new key, which signs everybody out", path, noted)
+		return nil, fmt.Errorf("%s is missing, damaged or was replaced; restore the original key, or delete %s to continue "+
+			"with a new key, which signs everyone out", path, noted)
 	}
 	return key, err
 }
 
-// HasHadOwnKey reports whether the server has ever used a key of its own for a tenant.
+// HasHadOwnKey reports whether the tenant has ever used a server-generated key.
 func (c Config) HasHadOwnKey(tenant string) bool {
 	_, err := os.Lstat(filepath.Join(c.DataDir, datadir.Fingerprints, tenant))
 	return err == nil
 }
 
-// KeyFileStates returns the times and sizes of the files with keys of each tenant.
+// KeyFileStates returns the modification times and sizes of each tenant's key files, for detecting
+// changes.
 func (c Config) KeyFileStates() map[string]string {
 	all := map[string]string{}
 	for name, t := range c.Tenants {

@@ -14,42 +14,41 @@ import (
 )
 
 const (
-	// EnvPrefix begins the names of environment variables. Two underscores stand for a dot:
-	// KITH_LISTEN__WS is listen.ws.
+	// EnvPrefix is the prefix of configuration environment variables. A double underscore represents a
+	// dot, so KITH_LISTEN__WS sets listen.ws.
 	EnvPrefix = "KITH_"
-	// envFile has the name of the configuration file, if there is no --config.
+	// envFile is the environment variable that provides the default for --config.
 	envFile = EnvPrefix + "CONFIG"
-	// demoTenant is the tenant of a server without a configured one.
+	// demoTenant is the tenant used when none is configured.
 	demoTenant = "demo"
-	// DefaultProfile is the default profile of demoTenant. It is safe on the internet.
+	// DefaultProfile is the default profile of demoTenant. It is safe for a public server.
 	DefaultProfile = "standard"
 	// DevProfile replaces DefaultProfile in `kith dev`. It has no rate limits.
 	DevProfile = "dev"
-	// maxFileBytes bounds the configuration file. 1 MiB: a thousand tenants with all keys of
-	// their policies take 0.9 MB.
+	// maxFileBytes limits the size of the configuration file.
 	maxFileBytes = 1 << 20
 )
 
-// EnvToken is the environment variable with the token for commands that call a server.
+// EnvToken is the environment variable from which client commands read their token.
 const EnvToken = EnvPrefix + "TOKEN"
 
-// Flags are the flags for the configuration. Empty ones were not given.
+// Flags are the command-line flags that override the configuration. Empty values are ignored.
 type Flags struct {
-	File           string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file in TOML. Default: $$KITH_CONFIG, or none."`
-	DataDir        string   `name:"data-dir" placeholder:"DIR" help:"Folder of the store and of the keys (data_dir; default: data)."`
-	ListenWS       string   `name:"listen-ws" placeholder:"HOST:PORT" help:"Address for WebSocket (listen.ws; default: 127.0.0.1:8000)."`
-	ListenTCP      string   `name:"listen-tcp" placeholder:"HOST:PORT" help:"Address for raw TCP, for Kith's own clients (listen.tcp; default: none)."`
-	ListenHTTP     string   `name:"listen-http" placeholder:"HOST:PORT" help:"Address for HTTP (listen.http; default: that of --listen-ws)."`
-	ListenInternal string   `name:"listen-internal" placeholder:"HOST:PORT" help:"Address for health, metrics and the operator's commands (listen.internal; default: 127.0.0.1:8002)."`
-	LogLevel       string   `name:"log-level" placeholder:"LEVEL" help:"debug, info, warn or error (log.level; default: info)."`
-	Set            []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting except secrets, by its key in the file, for example tenants.demo.policy.edit_window=1h. Can be repeated."`
+	File           string   `name:"config" short:"c" placeholder:"FILE" help:"TOML configuration file. Default: $$KITH_CONFIG."`
+	DataDir        string   `name:"data-dir" placeholder:"DIR" help:"Directory for the store and keys (data_dir; default: data)."`
+	ListenWS       string   `name:"listen-ws" placeholder:"HOST:PORT" help:"WebSocket listen address (listen.ws; default: 127.0.0.1:8000)."`
+	ListenTCP      string   `name:"listen-tcp" placeholder:"HOST:PORT" help:"Raw TCP listen address (listen.tcp; default: disabled)."`
+	ListenHTTP     string   `name:"listen-http" placeholder:"HOST:PORT" help:"HTTP listen address (listen.http; default: same as --listen-ws)."`
+	ListenInternal string   `name:"listen-internal" placeholder:"HOST:PORT" help:"Listen address for health checks, metrics and operator commands (listen.internal; default: 127.0.0.1:8002)."`
+	LogLevel       string   `name:"log-level" placeholder:"LEVEL" help:"Log level: debug, info, warn or error (log.level; default: info)."`
+	Set            []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting, such as tenants.demo.policy.edit_window=1h. Secrets are not allowed. Can be repeated."`
 
-	// Profile replaces DefaultProfile. It is set by the command, not by its user.
+	// Profile overrides DefaultProfile. Commands set it in code; it is not a flag.
 	Profile string `kong:"-"`
 }
 
-// Load returns the configuration from the file, the environment (as in os.Environ) and the
-// flags. Its error has a line for each problem.
+// Load merges and validates the configuration file, the environment (in os.Environ format) and the flags.
+// The error contains one line per problem.
 func Load(flags Flags, environ []string) (Config, error) {
 	file, err := fileLayer(flags.File, environ)
 	if err != nil {
@@ -99,7 +98,7 @@ func merge(dst, src map[string]any) {
 	}
 }
 
-// addDemo sets the profile of the tenant "demo", if it has none and there is no other tenant.
+// addDemo creates the "demo" tenant and sets its default profile, unless other tenants are configured.
 func addDemo(values map[string]any, profile string) {
 	tenants, _ := values["tenants"].(map[string]any)
 	demo, named := tenants[demoTenant].(map[string]any)
@@ -122,7 +121,7 @@ type layer struct {
 	spell  func(key string) string // returns the name of a setting in this source
 }
 
-// check returns the errors in this layer, with the names of settings that it uses.
+// check decodes this layer alone, so that errors name settings the way its source spells them.
 func (l layer) check() []error {
 	var scratch Config
 	return l.errors(decode(&scratch, l.values))
@@ -145,7 +144,7 @@ func dotted(key string) string { return key }
 // IsSet reports whether the file, the environment or the flags set a top-level key, such as "data_dir".
 func IsSet(key string, flags Flags, environ []string) bool {
 	file, _ := fileLayer(flags.File, environ) // Load reports the error.
-	given, _ := flagLayer(flags)              // Likewise.
+	given, _ := flagLayer(flags)              // Load reports the error.
 	return file.values[key] != nil || envLayer(environ).values[key] != nil || given.values[key] != nil
 }
 
@@ -168,7 +167,7 @@ func fileLayer(path string, environ []string) (layer, error) {
 	return l, err
 }
 
-// parse parses a configuration file. Errors have the position.
+// parse parses a TOML file. Syntax errors include the line and column.
 func parse(path string, text []byte) (map[string]any, error) {
 	var values map[string]any
 	err := toml.Unmarshal(text, &values)
@@ -192,13 +191,13 @@ func readBounded(path string) (text []byte, err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 	text, err = io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(text) > maxFileBytes {
-		err = &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("it is larger than %d bytes", maxFileBytes)}
+		err = &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("file is larger than %d bytes", maxFileBytes)}
 	}
 	return text, err
 }
 
-// envLayer is the variables that begin with KITH_. One that is no setting is an
-// error, as a wrong key in the file is: nobody misses a setting by a letter.
+// envLayer collects the KITH_* environment variables. Unknown variables later fail validation, like
+// unknown keys in the file, so a typo is never silently ignored.
 func envLayer(environ []string) layer {
 	l := layer{name: "environment", values: map[string]any{}, spell: envName}
 	environ = slices.Sorted(slices.Values(environ))
@@ -211,22 +210,22 @@ func envLayer(environ []string) layer {
 	return l
 }
 
-// envName is the variable for a setting.
+// envName returns the environment variable for a dotted key.
 func envName(key string) string {
 	return EnvPrefix + strings.ToUpper(strings.ReplaceAll(key, ".", "__"))
 }
 
-// flagLayer is what the flags say; --set first, so that a flag of its own wins.
+// flagLayer collects the settings from flags. Dedicated flags override --set.
 func flagLayer(f Flags) (layer, error) {
 	l := layer{name: "flags", values: map[string]any{}, spell: dotted}
 	for _, pair := range f.Set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return l, fmt.Errorf("flags: --set %s has no value; it is --set KEY=VALUE", pair)
+			return l, fmt.Errorf("flags: --set %s has no value; use --set KEY=VALUE", pair)
 		}
 		if name := key[strings.LastIndexByte(key, '.')+1:]; withoutSecret(name, value) != value {
-			return l, fmt.Errorf("flags: --set %s contains a secret, but everybody on this machine can read command lines; "+
-				"put it in the configuration file, or in the environment variable %s", key, envName(key))
+			return l, fmt.Errorf("flags: --set %s contains a secret, and command lines are visible to other users; put it in "+
+				"the configuration file or the environment variable %s", key, envName(key))
 		}
 		insert(l.values, strings.Split(key, "."), value)
 	}

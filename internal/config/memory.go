@@ -13,14 +13,13 @@ import (
 	"kith/internal/service/files"
 )
 
-// GoShare is the divisor of the machine's memory for the limit of Go's heap. The other
-// half is for memory that Go does not manage: the store's cache and tables, and the
-// kernel's files and sockets.
+// GoShare limits the Go heap to 1/GoShare of available memory. The rest is left for the store's block
+// cache and memtables, and for the kernel's page cache and socket buffers.
 const GoShare = 2
 
-// fitToMemory reduces the defaults to the size of the memory; 0: unknown. Configured values are not
-// changed. With 512 MiB a server has 64 MiB of cache, 32 MiB of tables, 256 MiB for Go's
-// heap, and the rest for the kernel.
+// fitToMemory scales the defaults down to fit memory, in bytes. Zero means unknown. It runs before
+// configured values are applied. For example, 512 MiB allows a 64 MiB cache, 32 MiB of memtables and a 256
+// MiB Go heap, leaving the rest for the kernel.
 func (c *Config) fitToMemory(memory int64) {
 	if memory <= 0 {
 		return
@@ -32,8 +31,8 @@ func (c *Config) fitToMemory(memory int64) {
 	c.MaxUnauthenticated = min(c.MaxUnauthenticated, c.MaxConnections)
 }
 
-// UnreleasedBytes returns the limit for rows that wait for the disk; 0: the host's default.
-// They take about three times as much memory.
+// UnreleasedBytes returns the size limit for uncommitted rows, which use about three times their size in
+// memory. If memory is unknown, it returns 0 to select the host's default.
 func UnreleasedBytes(memory int64) int64 {
 	if memory <= 0 {
 		return 0
@@ -41,27 +40,28 @@ func UnreleasedBytes(memory int64) int64 {
 	return min(host.DefaultMaxUnreleasedBytes, memory/unreleasedShare)
 }
 
-// LoadedBytes returns the limit for the entities in memory; 0: the host's default.
+// LoadedBytes returns the memory limit for loaded entities. If memory is unknown, it returns 0 to select
+// the host's default.
 func LoadedBytes(memory int64) int64 { return max(0, memory/loadedShare) }
 
-// Divisors of the machine's memory that limit the defaults. They matter below 4 GiB.
+// Each default is capped at available memory divided by its share. Most caps take effect only below 4 GiB.
 const (
 	cacheShare      = 8
-	memTableShare   = 64 // of which there are four
+	memTableShare   = 64 // per memtable; there can be four
 	unreleasedShare = 16
-	loadedShare     = 8 // on every machine
+	loadedShare     = 8 // applies at any memory size
 	// connectionBytes is the memory of a busy connection, including the kernel's buffers.
 	connectionBytes = 64 << 10
 )
 
-// MemoryOf returns the memory that the process may use, in bytes: the smallest limit of the
-// machine, its cgroup and the parents of that. 0: unknown.
+// MemoryOf returns the memory available to the process in bytes, or 0 if unknown. This is the minimum of
+// physical memory and the limits of the process's cgroup and its ancestors.
 func MemoryOf(root fs.FS) int64 {
 	least := int64(math.MaxInt64)
 	for _, name := range limitFiles(root) {
 		if text, err := fs.ReadFile(root, name); err == nil {
 			if n, err := strconv.ParseInt(string(bytes.TrimSpace(text)), 10, 64); err == nil && n > 0 {
-				least = min(least, n) // If it cannot be parsed, it is "max".
+				least = min(least, n) // An unlimited cgroup contains "max" and is skipped.
 			}
 		}
 	}
@@ -80,8 +80,8 @@ func MemoryOf(root fs.FS) int64 {
 	return least
 }
 
-// limitFiles returns the files with memory limits: of the process's cgroup and of all its
-// parents. There may be files of both versions of cgroups.
+// limitFiles returns the possible memory limit files of the process's cgroup and its ancestors, for both
+// cgroup v1 and v2.
 func limitFiles(root fs.FS) (names []string) {
 	add := func(mount, group, file string) {
 		for group = path.Join("/", group); ; group = path.Dir(group) {
@@ -98,7 +98,7 @@ func limitFiles(root fs.FS) (names []string) {
 	if err != nil {
 		return names
 	}
-	for line := range strings.Lines(string(text)) { // As in "4:memory:/a/b", or "0::/a/b".
+	for line := range strings.Lines(string(text)) { // For example, "4:memory:/a/b" or "0::/a/b".
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		switch {
 		case len(parts) < 3:

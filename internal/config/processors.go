@@ -8,10 +8,11 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// assistantPrefix begins the id of the party that runs an assistant.
+// assistantPrefix is the prefix of processor IDs for assistant providers.
 const assistantPrefix = "assistant_"
 
-// Parties returns all to whom the settings let data of a tenant leave. A test finds a setting with an address that is missing here.
+// Parties returns every external party that can receive a tenant's data under this configuration. A test
+// checks that it covers every setting that holds an address.
 func (c Config) Parties(tenant string) (all []processors.Party) {
 	t := c.Tenants[tenant]
 	named := func(id string, use *processors.Use, address string, usual processors.Label) {
@@ -61,7 +62,8 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	return all
 }
 
-// recipientsOf returns who gets a tenant's data, by the purposes for which people are told that before they agree.
+// recipientsOf returns the recipients of a tenant's data, keyed by consent purpose. Users see these
+// recipients before they consent.
 func (c Config) recipientsOf(tenant string) map[string][]string {
 	all := map[string][]string{}
 	for _, p := range c.Parties(tenant) {

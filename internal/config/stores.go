@@ -16,11 +16,11 @@ import (
 	"kith/storage/objects"
 )
 
-// OpenStore opens the store. It creates one only in a data folder that has never had one: each start and each
-// restore leaves a list of erased people there.
+// OpenStore opens the store. It creates a new store only if the data directory has never been used, which
+// it detects by the absence of the erasure list that every start and restore writes.
 func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
-	if is, _ := storage.IsStore(c.DataDir); is { // Open reports a folder that cannot be read.
-		return nil, fmt.Errorf("%s is a backup or a store, not a data folder; kith restore makes one from it", c.DataDir)
+	if is, _ := storage.IsStore(c.DataDir); is { // Open reports an unreadable directory.
+		return nil, fmt.Errorf("%s is a backup or a store, not a data directory; use kith restore to create a data directory from it", c.DataDir)
 	}
 	_, unused := os.Stat(filepath.Join(c.DataDir, datadir.ErasedFile))
 	db, err := storage.Open(storage.Config{
@@ -28,16 +28,17 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 		MemTableBytes: c.Storage.MemTableBytes, MinFreeBytes: uint64(c.Storage.MinFreeBytes), Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) {
-		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data folder", err)
+		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data directory", err)
 	}
-	if err == nil { // No other server writes here now.
+	if err == nil { // The store's lock guarantees that no other server is using the temporary files.
 		keyfile.RemoveTempFiles(c.DataDir)
 	}
 	return db, err
 }
 
-// rehearseIfMarked keeps a rehearsal, and the commands for it, away from the backups and the socket of the real server. It also
-// keeps it away from its files, if it has its own.
+// rehearseIfMarked isolates a rehearsal from the production server by resetting the backup, socket and
+// cluster settings. If the rehearsal has its own copy of the uploaded files, it also resets the file
+// storage settings.
 func (c *Config) rehearseIfMarked() {
 	if c.Rehearsal = datadir.IsRehearsal(c.DataDir); !c.Rehearsal {
 		return
@@ -48,7 +49,7 @@ func (c *Config) rehearseIfMarked() {
 	}
 }
 
-// ClusterFolders says where a member of a cluster keeps things.
+// ClusterFolders returns the directories that a cluster node uses.
 func (c Config) ClusterFolders() cluster.Folders {
 	return cluster.Folders{
 		Data: c.DataDir, Store: filepath.Join(c.DataDir, datadir.Store), Shared: []string{datadir.Keys, datadir.Fingerprints, datadir.RestoredFile},
@@ -60,7 +61,7 @@ func (c Config) OperatorSocket() (string, error) {
 	return filepath.Abs(cmp.Or(c.Operator.Socket, filepath.Join(c.DataDir, datadir.SocketFile)))
 }
 
-// BackupDir returns the absolute path of the folder for backups.
+// BackupDir returns the absolute path of the backup directory.
 func (c Config) BackupDir() (string, error) {
 	return filepath.Abs(cmp.Or(c.Backup.Dir, filepath.Join(c.DataDir, datadir.Backups)))
 }
@@ -73,12 +74,12 @@ func (c Config) Backups() (r backup.Repository, err error) {
 	return r, err
 }
 
-// FilesDir returns the folder for files.
+// FilesDir returns the directory for uploaded files.
 func (c Config) FilesDir() string {
 	return cmp.Or(c.Files.Dir, filepath.Join(c.DataDir, datadir.Files))
 }
 
-// Objects returns the store with the bytes of files.
+// Objects opens the object store for uploaded files.
 func (c Config) Objects() (objects.Store, error) {
 	if c.Files.S3.Set() {
 		return objects.S3(c.Files.S3)
@@ -86,20 +87,22 @@ func (c Config) Objects() (objects.Store, error) {
 	return objects.Folder(filepath.Join(c.FilesDir(), datadir.Objects))
 }
 
-// RequireNoStrayObjects returns an error if a folder that is not used has objects: nobody could fetch
-// them, and no erasure would delete them.
+// RequireNoStrayObjects returns an error if objects remain in a directory that is no longer configured.
+// Such files could be neither downloaded nor erased.
 func (c Config) RequireNoStrayObjects() error {
 	used := filepath.Join(c.FilesDir(), datadir.Objects)
 	for _, dir := range []string{used, filepath.Join(c.DataDir, datadir.Files, datadir.Objects)} {
 		if stray := c.Files.S3.Set() || !datadir.SameFolder(dir, used); stray && datadir.HasAnyFile(dir) {
-			return fmt.Errorf("%s has files of people, but files.dir or files.s3 names another place; move them there, as docs/operating.md says", dir)
+			return fmt.Errorf("%s contains uploaded files, but files.dir or files.s3 points elsewhere; move the files there "+
+				"(see docs/operating.md)", dir)
 		}
 	}
 	return nil
 }
 
-// MaxTransfers leaves half of the connections for HTTP to calls. With S3 it is no more than can read at
-// once, so that the file service shares these places fairly.
+// MaxTransfers returns the limit on concurrent file transfers, reserving half of the HTTP connections for
+// API calls. With S3, it is also capped at the number of S3 readers, so that the file service can allocate
+// them fairly.
 func (c Config) MaxTransfers() int {
 	most := max(1, min(c.Files.MaxTransfers, c.HTTP.MaxConns/2))
 	if c.Files.S3.Set() {

@@ -8,19 +8,20 @@ import (
 	"unicode/utf8"
 )
 
-// configInit has all settings except those of policies. A test creates it from the comments
-// and defaults in the code.
+// configInit is the configuration template without the policy settings. A test generates it from the doc
+// comments and defaults in the code.
 //
 //go:embed template.toml
 var configInit string
 
-// Template returns configInit with the settings of policies, which features declare.
+// Template returns the commented configuration file that `kith config init` prints, including the policy
+// settings that features declare.
 func Template() string {
 	const section = "[tenants." + demoTenant + ".policy]\n"
 	return strings.Replace(configInit, section, section+policyTemplate(), 1)
 }
 
-// policyTemplate returns all settings of policies with their defaults and explanations.
+// policyTemplate returns all policy settings with their defaults and descriptions.
 func policyTemplate() string {
 	var b strings.Builder
 	policy := Default().Tenants[demoTenant].Policy
@@ -34,10 +35,10 @@ func policyTemplate() string {
 	return b.String()
 }
 
-// commentWidth is the longest line of a comment, in characters, for terminals with 80.
+// commentWidth is the wrap width that fits template comments in an 80-column terminal.
 const commentWidth = 78
 
-// WrapText breaks a text between words into lines of at most width characters.
+// WrapText word-wraps text into lines of at most width characters.
 func WrapText(text string, width int) (lines []string) {
 	line := ""
 	for _, word := range strings.Fields(text) {

@@ -63,25 +63,27 @@ func documented(t *testing.T) (comments, keys map[string]string) {
 func template(t *testing.T) string {
 	comments, keys := documented(t)
 	var b strings.Builder
-	b.WriteString(`# The configuration of a Kith server. Every setting is here with its default;
-# those that begin with # keep it. KITH_LISTEN__WS in the environment is ws of
-# [listen], and flags override both. "kith config check FILE" says what is wrong.
+	b.WriteString(`# Kith server configuration. Every setting is listed with its default value;
+# uncomment a line to change it. Run "kith config check FILE" to validate it.
 #
-# A public server needs two settings, which may be its whole file:
+# Environment variables override this file, and flags override both. For
+# example, KITH_LISTEN__WS sets ws in the [listen] section.
+#
+# A public server needs only two settings:
 #
 #     listen.ws = ":443"
 #     tls.domains = ["chat.example.com"]
 #
-# Here they are ws below [listen], and domains below [tls].
+# In this file, set ws under [listen] and domains under [tls].
 #
-# An assistant is a section of its own; /docs/assistants has all its settings:
+# To add an AI assistant, add a section like this (see /docs/assistants):
 #
 #     [assistants.ask]
 #     url = "http://127.0.0.1:11434/v1"
 #     model = "llama3.2"
 #
-# Durations are "30s", "5m", "24h", "30d", or "unlimited" where there may be no
-# limit; sizes whose name ends in _bytes are numbers, or "64KiB", "256MiB", "1GiB".
+# Write durations as "30s", "5m", "24h" or "30d", or "unlimited" where allowed.
+# Settings that end in _bytes accept a number or a size such as "256MiB".
 
 `)
 	w := templateWriter{&b, comments, keys}
@@ -104,8 +106,8 @@ func (w templateWriter) about(text string) {
 		}
 		return name
 	})
-	for line := range strings.Lines(text) {
-		fmt.Fprintf(w.b, "# %s\n", strings.TrimSpace(line))
+	for _, line := range WrapText(text, commentWidth) {
+		fmt.Fprintf(w.b, "# %s\n", line)
 	}
 }
 

@@ -24,13 +24,14 @@ const (
 	kithAccounts = "kith"
 )
 
-// HasAccounts reports whether the people of a tenant sign in here.
+// HasAccounts reports whether Kith manages sign-up and sign-in for the tenant.
 func (c Config) HasAccounts(tenant string) bool {
 	t := c.Tenants[tenant]
 	return t.Accounts == kithAccounts || t.Accounts == "" && c.Mailbox != nil && !t.Keys.Set()
 }
 
-// TenantNamed returns the name of a tenant; without a name, that of the only one.
+// TenantNamed returns name if that tenant exists. An empty name selects the only tenant, and is an error
+// if there are several.
 func (c Config) TenantNamed(name string) (string, error) {
 	names := slices.Sorted(maps.Keys(c.Tenants))
 	if name == "" && len(names) == 1 {
@@ -40,12 +41,13 @@ func (c Config) TenantNamed(name string) (string, error) {
 		return "", fmt.Errorf("there are several tenants; choose one with --tenant: %s", strings.Join(names, ", "))
 	}
 	if _, ok := c.Tenants[name]; !ok {
-		return "", fmt.Errorf("there is no tenant %q; the configuration has %s", name, strings.Join(names, ", "))
+		return "", fmt.Errorf("unknown tenant %q; configured tenants: %s", name, strings.Join(names, ", "))
 	}
 	return name, nil
 }
 
-// Policies returns the policy of each tenant, with its terms and its map, and its webhook.
+// Policies returns each tenant's policy and webhook by tenant name. It loads the terms and area maps into
+// the policies.
 func (c Config) Policies() (map[string]*policy.Policy, map[string]outbound.Webhook, error) {
 	all, hooks := map[string]*policy.Policy{}, map[string]outbound.Webhook{}
 	for name, t := range c.Tenants {
@@ -53,7 +55,7 @@ func (c Config) Policies() (map[string]*policy.Policy, map[string]outbound.Webho
 		if err != nil {
 			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
-		if t.Areas != "" { // The map that is built in is read when somebody first shows themselves.
+		if t.Areas != "" { // The built-in map is loaded lazily on first use.
 			if t.Policy.Areas, err = ReadAreas(t.Areas); err != nil {
 				return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
 			}
@@ -67,7 +69,7 @@ func (c Config) Policies() (map[string]*policy.Policy, map[string]outbound.Webho
 	return all, hooks, nil
 }
 
-// ReadAreas returns the map in a file, or without a file the one that is built in.
+// ReadAreas reads an area map. It returns the built-in map if file is empty.
 func ReadAreas(file string) (*geo.Map, error) {
 	if file == "" {
 		return geo.World(), nil
@@ -79,8 +81,8 @@ func ReadAreas(file string) (*geo.Map, error) {
 	return geo.ParseMap(b)
 }
 
-// AuthTimeout returns how long a connection may take to send a token: the longest time of all
-// tenants, because the tenant is only known from the token.
+// AuthTimeout returns how long a connection may take to send its token. The tenant is unknown until the
+// token arrives, so this is the longest timeout of any tenant.
 func (c Config) AuthTimeout() (longest time.Duration) {
 	for _, t := range c.Tenants {
 		longest = max(longest, session.AuthTimeout.Of(&t.Policy))
@@ -88,7 +90,7 @@ func (c Config) AuthTimeout() (longest time.Duration) {
 	return longest
 }
 
-// assistantsOf returns the assistants of a tenant, by name.
+// assistantsOf returns a tenant's assistants, sorted by name.
 func (c Config) assistantsOf(tenant string) (items []*pb.AssistantItem) {
 	for _, name := range slices.Sorted(maps.Keys(c.Assistants)) {
 		if a := c.Assistants[name]; a.Serves(tenant) {

@@ -16,16 +16,16 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// tenantName matches valid names of tenants. They are in the names of files, of environment
-// variables (without upper and lower case) and in metrics.
+// tenantName matches valid tenant names. They must be safe to use in file names, metrics and environment
+// variables, which do not preserve case.
 var tenantName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
-const tenantRule = "1 to 32 lower-case letters, digits and hyphens, and not begin with a hyphen"
+const tenantRule = "use 1 to 32 lowercase letters, digits and hyphens, starting with a letter or digit"
 
-// maxAudienceBytes bounds an audience. 256: it is a name or a URL.
+// maxAudienceBytes limits the audience setting, which is a name or URL.
 const maxAudienceBytes = 256
 
-// maxRunByBytes bounds run_by. 512: a name and an address or two.
+// maxRunByBytes limits run_by, which holds a name and contact details.
 const maxRunByBytes = 512
 
 // checker collects the errors in a configuration.
@@ -35,14 +35,14 @@ func (k *checker) refuse(format string, args ...any) {
 	k.errs = append(k.errs, fmt.Errorf(format, args...))
 }
 
-// number checks that a value is from low to high.
+// number records an error unless value is in [low, high].
 func (k *checker) number(key string, value, low, high int64) {
 	if value < low || value > high {
 		k.refuse("%s is %d; it must be from %d to %d", key, value, low, high)
 	}
 }
 
-// lines adds each line of an error, if there is one.
+// lines records each line of err, prefixed with before. err may be nil.
 func (k *checker) lines(before string, err error) {
 	if err == nil {
 		return
@@ -52,19 +52,19 @@ func (k *checker) lines(before string, err error) {
 	}
 }
 
-// minStoreBytes is the smallest size of the store's cache and of its tables in memory.
+// minStoreBytes is the minimum size of the block cache and of a memtable.
 const minStoreBytes = 1 << 20
 
-// Validate returns an error with a line for each setting that is invalid or not safe.
+// Validate returns an error with one line per invalid or unsafe setting.
 func (c Config) Validate() error {
 	var k checker
 	if c.DataDir == "" {
-		k.refuse("data_dir is empty; it must name a folder")
+		k.refuse("data_dir is empty; set it to a directory")
 	}
 	c.checkListen(&k)
 	c.checkTLS(&k)
 	c.checkPublicURL(&k)
-	// Pebble needs the smallest values; the largest ones only find typing errors.
+	// Pebble requires the lower bounds. The upper bounds only catch typos.
 	k.number("storage.cache_bytes", c.Storage.CacheBytes, minStoreBytes, 1<<40)
 	k.number("storage.mem_table_bytes", c.Storage.MemTableBytes, minStoreBytes, 2<<30)
 	k.number("storage.min_free_bytes", c.Storage.MinFreeBytes, 0, 1<<40)
@@ -81,12 +81,12 @@ func (c Config) Validate() error {
 	k.lines("backup.s3.", c.Backup.S3.Validate())
 	for _, origin := range c.Origins {
 		if !httpapi.ValidOrigin(origin) {
-			k.refuse("origins has %q; it must be \"*\" or scheme://host, with a port if that is not the default, and without a path", origin)
+			k.refuse("origins contains %q; use \"*\" or scheme://host[:port], without a path or a default port", origin)
 		}
 	}
 	for _, name := range c.Operator.Names {
 		if name == "" || strings.ContainsAny(name, ":/ ") {
-			k.refuse("operator.names has %q; it must be a host name, without a scheme and a port", name)
+			k.refuse("operator.names contains %q; use a host name without a scheme or port", name)
 		}
 	}
 	_, err := ratelimit.ParseProxies(c.TrustedProxies)
@@ -109,7 +109,7 @@ func (c Config) checkListen(k *checker) {
 	taken := map[string]string{}
 	for _, d := range listeners {
 		if d.key == "listen.tcp" && d.address == "" {
-			continue // It is optional.
+			continue // The TCP listener is optional.
 		}
 		_, port, err := net.SplitHostPort(d.address)
 		if err == nil {
@@ -127,17 +127,17 @@ func (c Config) checkListen(k *checker) {
 	k.lines("", c.Cluster.Check())
 }
 
-// checkTLS reports certificates that can never be obtained, and connections on which others
-// could read tokens.
+// checkTLS rejects configurations that would expose tokens in plaintext or could never obtain a
+// certificate.
 func (c Config) checkTLS(k *checker) {
 	k.lines("", c.TLS.Validate())
 	public, proxied := c.publicListener(), len(c.TrustedProxies) > 0
 	if public != "" && !c.TLS.Set() && !proxied && !c.Listen.Insecure {
-		k.refuse("other machines can reach %s, and without TLS anybody on the network path can read tokens: set tls.domains (or tls.cert and tls.key), "+
-			"or add the proxy that handles TLS to trusted_proxies, or allow it with listen.insecure = true", public)
+		k.refuse("%s is reachable from other machines without TLS, which exposes tokens to the network; set tls.domains (or "+
+			"tls.cert and tls.key), add your TLS proxy to trusted_proxies, or set listen.insecure = true", public)
 	}
 	if public == "" && !proxied && len(c.TLS.Domains) > 0 && c.TLS.ACMEDirectory == "" {
-		k.refuse("with tls.domains, Let's Encrypt must be able to reach listen.ws at port 443 of each domain: set listen.ws = \":443\"; it is %q", c.Listen.WS)
+		k.refuse("with tls.domains, Let's Encrypt must be able to reach the server on port 443; set listen.ws = \":443\" (currently %q)", c.Listen.WS)
 	}
 }
 
@@ -145,13 +145,13 @@ func (c Config) checkPublicURL(k *checker) {
 	origin := c.publicOrigin()
 	isWeb := strings.HasPrefix(origin, "https://") || strings.HasPrefix(origin, "http://")
 	if c.PublicURL != "" && (!isWeb || !httpapi.ValidOrigin(origin)) {
-		k.refuse("public_url is %q; it must look like https://chat.example.com, without a path: Kith needs the root of a host", c.PublicURL)
+		k.refuse("public_url is %q; it must look like https://chat.example.com, because Kith cannot be served under a path", c.PublicURL)
 	}
 }
 
 func (c Config) checkTenants(k *checker) {
 	if len(c.Tenants) == 0 {
-		k.refuse("tenants is empty; there must be at least one")
+		k.refuse("tenants is empty; configure at least one tenant")
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		t, key := c.Tenants[name], "tenants."+name
@@ -160,10 +160,10 @@ func (c Config) checkTenants(k *checker) {
 			continue
 		}
 		if len(t.Audience) > maxAudienceBytes {
-			k.refuse("%s.audience has %d bytes; it may have at most %d", key, len(t.Audience), maxAudienceBytes)
+			k.refuse("%s.audience is %d bytes long; the limit is %d", key, len(t.Audience), maxAudienceBytes)
 		}
 		if len(t.RunBy) > maxRunByBytes {
-			k.refuse("%s.run_by has %d bytes; it may have at most %d", key, len(t.RunBy), maxRunByBytes)
+			k.refuse("%s.run_by is %d bytes long; the limit is %d", key, len(t.RunBy), maxRunByBytes)
 		}
 		k.lines(key+".policy: ", t.Policy.Validate())
 		t.checkAccounts(k, key)
@@ -192,13 +192,13 @@ func (c Config) checkAssistants(k *checker) {
 		k.lines("assistants."+name+".", c.Assistants[name].Validate(name))
 		for _, tenant := range c.Assistants[name].Tenants {
 			if _, ok := c.Tenants[tenant]; !ok {
-				k.refuse("assistants.%s.tenants has %q, which is no tenant", name, tenant)
+				k.refuse("assistants.%s.tenants contains the unknown tenant %q", name, tenant)
 			}
 		}
 	}
 }
 
-// checkProcessors reports what is wrong with the translator, the transcriber and the labels of a tenant.
+// checkProcessors validates a tenant's translator, transcriber and processor labels.
 func (c Config) checkProcessors(k *checker, tenant string) {
 	t, key := c.Tenants[tenant], "tenants."+tenant
 	k.lines(key+".translator.", t.Translator.Validate())
@@ -209,7 +209,7 @@ func (c Config) checkProcessors(k *checker, tenant string) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.Processors)) {
 		if k.lines(key+".processors."+id+".", t.Processors[id].Validate()); !slices.Contains(ids, id) {
-			k.refuse("%s.processors.%s is nobody who gets data with these settings; they are %s", key, id, strings.Join(ids, ", "))
+			k.refuse("%s.processors.%s does not match a configured data processor; valid IDs are %s", key, id, strings.Join(ids, ", "))
 		}
 	}
 }

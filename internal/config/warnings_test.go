@@ -18,7 +18,7 @@ func TestWarnings(t *testing.T) {
 		{"trusted_proxies=127.0.0.1", "public_url is not set"},
 		{"listen.ws=:8000 listen.insecure=true", "public_url is not set"},
 		{"public_url=https://chat.example", "trusted_proxies is empty"},
-		{accounts + "tenants.demo.profile=chatters", "nobody can sign up"},
+		{accounts + "tenants.demo.profile=chatters", "no sign-up method"},
 		{accounts + "tenants.demo.policy.password_sign_up=true", ""},
 		{accounts + "tenants.demo.policy.create_users=false", ""},
 	} {

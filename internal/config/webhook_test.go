@@ -50,8 +50,8 @@ func TestWebhook_InvalidValueIsRejectedWithoutEcho(t *testing.T) {
 		{"url=https://127.0.0.1/canary", "tenants.acme.webhook.url leads to 127.0.0.1, which is not a public address"},
 		{"url=", "tenants.acme.webhook.url is missing"},
 		{"secret=", "tenants.acme.webhook.secret has 0 secrets"},
-		{"secret=canary", "everybody on this machine can read command lines"},
-		{"url=https://hooks.example.com/?key=canary", "or in the environment variable KITH_TENANTS__ACME__WEBHOOK__URL"},
+		{"secret=canary", "command lines are visible to other users"},
+		{"url=https://hooks.example.com/?key=canary", "or the environment variable KITH_TENANTS__ACME__WEBHOOK__URL"},
 		{"ulr=x", "did you mean tenants.acme.webhook.url?"},
 		{"insecure_http=perhaps", "tenants.acme.webhook.insecure_http is \"perhaps\"; it must be true or false"},
 	}

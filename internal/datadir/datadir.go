@@ -15,33 +15,33 @@ import (
 	"kith/storage/keyfile"
 )
 
-// These are in a data folder.
+// Names of the files and subdirectories in a data directory.
 const (
 	Store         = "store"
-	Files         = "files" // has the next two
+	Files         = "files" // contains Objects and Uploads
 	Objects       = "objects"
 	Uploads       = "uploads"
-	Index         = "index" // of search
+	Index         = "index" // the search index
 	Backups       = "backups"
 	Certificates  = "certificates"
 	Keys          = "keys"
-	Fingerprints  = "fingerprints" // of the keys; not among them, so that it stays if they are lost
+	Fingerprints  = "fingerprints" // key fingerprints, kept outside Keys to detect lost keys
 	SocketFile    = "operator.sock"
-	RestoredFile  = "restored.txt"  // the incarnation of the store, and when it was first served
-	FiguresFile   = "figures.json"  // the charts of the console
-	PurgedFile    = "purged.txt"    // the times of the purger
+	RestoredFile  = "restored.txt"  // the store's incarnation and the time it was first served
+	FiguresFile   = "figures.json"  // metric history for the console
+	PurgedFile    = "purged.txt"    // purge scheduling state
 	TenantsFile   = "tenants.txt"   // one name per line
-	RehearsalFile = "rehearsal.txt" // only in a copy to try out
+	RehearsalFile = "rehearsal.txt" // marks a test copy
 )
 
-// besideStore is all that a data folder may have without its store.
+// besideStore lists the entries allowed in a data directory that has no store.
 var besideStore = []string{
 	Keys, Fingerprints, Certificates, Backups, Files, Index, ErasedFile, FiguresFile, SocketFile, RestoredFile, PurgedFile,
 	TenantsFile, RehearsalFile, Store + storage.TempSuffix, "lost+found",
 }
 
-// MayRestore returns an error if a folder has other files than a data folder without a store,
-// an interrupted restore, and the root of a new disk.
+// MayRestore returns an error unless dir is a safe restore destination. It may be absent, empty, or a data
+// directory without a store. Leftovers from an interrupted restore and lost+found are allowed.
 func MayRestore(dir string) error {
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -52,32 +52,33 @@ func MayRestore(dir string) error {
 	}
 	for _, f := range files {
 		if !slices.Contains(besideStore, f.Name()) && !strings.HasPrefix(f.Name(), keyfile.TempPrefix) {
-			return fmt.Errorf("%s is not empty, it contains %s; use another folder", dir, f.Name())
+			return fmt.Errorf("%s is not empty (it contains %s); use another directory", dir, f.Name())
 		}
 	}
 	return nil
 }
 
 // RehearsalNote is the text of RehearsalFile.
-const RehearsalNote = "This is a rehearsal: it sends no notifications and webhooks, asks no models and scanners by itself, " +
-	"ignores [backup] and operator.socket, and only reads the files in files.dir or S3."
+const RehearsalNote = "This is a rehearsal copy. It sends no notifications or webhooks, makes no background requests to " +
+	"models or scanners, ignores [backup] and operator.socket, and treats files.dir and S3 as read-only."
 
-// IsRehearsal reports whether a data folder is marked as a copy to try out. In one that cannot be read, no server starts.
+// IsRehearsal reports whether dir is a test copy created by `kith restore --rehearsal`. It returns false
+// for an unreadable directory, which is safe because no server can start there.
 func IsRehearsal(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, RehearsalFile))
 	return err == nil
 }
 
-// SameFolder reports whether two paths lead to one folder.
+// SameFolder reports whether two paths refer to the same directory.
 func SameFolder(a, b string) bool {
 	one, errA := os.Stat(a)
 	other, errB := os.Stat(b)
 	return errA == nil && errB == nil && os.SameFile(one, other)
 }
 
-// HasAnyFile reports whether there is a file in a folder or below it.
+// HasAnyFile reports whether dir or any of its subdirectories contains a file.
 func HasAnyFile(dir string) (has bool) {
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error { // Usually there is no such folder.
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error { // dir usually does not exist.
 		if has = err == nil && !e.IsDir(); has {
 			return fs.SkipAll
 		}

@@ -17,25 +17,25 @@ import (
 	"kith/storage/keyfile"
 )
 
-// ErasedFile is the list of erased people. Each backup from before their erasure still has them, so a
-// server reads the list when it starts, and erases them again before it serves anybody. The list has
-// only the numbers of users, which are hashes.
+// ErasedFile is the name of the erasure list. Older backups still contain erased users, so the server
+// reads the list at startup and erases them again before accepting connections. The list identifies users
+// only by their numbers, which are hashes.
 //
-// One copy is in the data folder and one in the folder for backups. The list is what all copies have
-// together, so each replaces the other if that is lost or old. A file is only ever replaced as a whole.
+// The data directory and the backup directory each hold a copy. The effective list is the union of all
+// copies, so a lost or stale copy is harmless. Copies are always replaced atomically.
 const ErasedFile = "erased.txt"
 
-// checksumWord begins the first line of a list. It is the first so that a file cannot lose it with its
-// end. A list without that line was written by hand.
+// checksumWord starts a list's checksum line. That line comes first so that truncation cannot remove it. A
+// list without a checksum is assumed to be edited by hand.
 const checksumWord = "crc32 "
 
-// An Erasure is a line of the list.
+// An Erasure is an entry in the erasure list.
 type Erasure struct {
 	At        int64  // in Unix milliseconds
 	User      uint64 // user number
 	Tenant    string
-	ClaimedAt int64  // identifies the account, in Unix milliseconds; 0: unknown
-	Store     string // identifies a store with its backups; empty: any
+	ClaimedAt int64  // identifies the account, in Unix milliseconds; zero if unknown
+	Store     string // ID of the store and its backups; empty matches any store
 }
 
 func (e Erasure) String() string {
@@ -48,21 +48,21 @@ func (e Erasure) compare(o Erasure) int {
 		cmp.Compare(e.ClaimedAt, o.ClaimedAt), cmp.Compare(e.Store, o.Store))
 }
 
-// AppliesTo reports whether the line is about somebody in a store.
+// AppliesTo reports whether e applies to the store with the given ID.
 func (e Erasure) AppliesTo(store string) bool { return e.Store == "" || e.Store == store }
 
-// IsReapplied reports whether the line is only the result of applying an earlier one.
+// IsReapplied reports whether e is a duplicate that resulted from reapplying earlier.
 func (e Erasure) IsReapplied(earlier Erasure) bool {
 	return e.User == earlier.User && e.Tenant == earlier.Tenant && earlier.AppliesTo(e.Store) && (e.ClaimedAt == 0 || e.ClaimedAt == earlier.ClaimedAt)
 }
 
-// ErasureListsIn returns where a folder may have lists: its own, and that of the default folder for backups.
+// ErasureListsIn returns the possible erasure list paths in dir and its default backup directory.
 func ErasureListsIn(dir string) []string {
 	return []string{filepath.Join(dir, ErasedFile), filepath.Join(dir, Backups, ErasedFile)}
 }
 
-// RestoreErased adds the lists in and beside a backup or data folder, and some more, to that of a new data folder.
-// found is false if there is none.
+// RestoreErased merges erasure lists into the data directory to. It reads the lists in the source
+// directory and its parent, plus the files in more. found reports whether any list exists.
 func RestoreErased(from, to string, more ...string) (found bool, err error) {
 	named, err := filepath.Abs(from)
 	if err != nil {
@@ -79,9 +79,9 @@ func RestoreErased(from, to string, more ...string) (found bool, err error) {
 	return true, WriteErased(filepath.Join(to, ErasedFile), FormatErased(people))
 }
 
-// ReadErased returns each line of several lists once. It returns nil if all files are missing.
+// ReadErased returns the union of the lists at paths, or nil if none of the files exist.
 func ReadErased(paths ...string) (people []Erasure, err error) {
-	read := map[string]bool{} // Copies are nearly always the same.
+	read := map[string]bool{} // Copies are usually identical, so parse each distinct text once.
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -96,15 +96,15 @@ func ReadErased(paths ...string) (people []Erasure, err error) {
 		read[string(text)] = true
 		more, err := ParseErased(string(text))
 		if err != nil {
-			return nil, fmt.Errorf("%s is damaged: %w; replace it with its latest copy (the data folder and the folder for backups "+
-				"have one each), or correct it and delete the line with the checksum", path, err)
+			return nil, fmt.Errorf("%s is damaged: %w; replace it with the latest copy from the data or backup directory, or "+
+				"fix it and delete the checksum line", path, err)
 		}
 		people = append(more, people...)
 	}
 	return Deduplicate(people), nil
 }
 
-// Deduplicate sorts lines, and drops those that are there twice.
+// Deduplicate sorts entries in place and removes duplicates.
 func Deduplicate(people []Erasure) []Erasure {
 	slices.SortFunc(people, Erasure.compare)
 	return slices.Compact(people)
@@ -112,24 +112,24 @@ func Deduplicate(people []Erasure) []Erasure {
 
 // ParseErased parses the text of a list, and verifies its checksum if it has one.
 func ParseErased(text string) ([]Erasure, error) {
-	if text == "" { // Even a list of nobody has its checksum.
-		return nil, errors.New("it is empty")
+	if text == "" { // Even a list with no entries has a checksum line.
+		return nil, errors.New("file is empty")
 	}
 	if strings.HasPrefix(text, checksumWord) {
 		_, lines, _ := strings.Cut(text, "\n")
 		if text != withChecksum(lines) {
-			return nil, errors.New("its checksum is wrong")
+			return nil, errors.New("checksum mismatch")
 		}
 		text = lines
 	}
 	people := []Erasure{}
 	for line := range strings.Lines(text) {
-		words := append(strings.Fields(line), "", "", "", "", "") // The last two may be missing.
+		words := append(strings.Fields(line), "", "", "", "", "") // The last two fields are optional.
 		at, timeErr := time.Parse(time.RFC3339Nano, words[0])
 		user, userErr := strconv.ParseUint(words[1], 10, entity.NumberBits)
 		claimedAt, claimErr := strconv.ParseInt(cmp.Or(words[3], "0"), 10, 64)
 		if cmp.Or(timeErr, userErr, claimErr) != nil || words[2] == "" || words[5] != "" {
-			return nil, fmt.Errorf("line %d must be a time, the number of a user and a tenant", len(people)+1)
+			return nil, fmt.Errorf("line %d must contain a timestamp, a user number and a tenant", len(people)+1)
 		}
 		people = append(people, Erasure{at.UnixMilli(), user, words[2], claimedAt, words[4]})
 	}
@@ -149,7 +149,8 @@ func withChecksum(lines string) string {
 	return fmt.Sprintf("%s%08x\n%s", checksumWord, crc32.ChecksumIEEE([]byte(lines)), lines)
 }
 
-// WriteErased makes a copy of the list durable. One that is up to date may be on a read-only disk.
+// WriteErased durably writes a copy of the list. It skips the write if the copy is up to date, because the
+// disk may be read-only.
 func WriteErased(path, text string) error {
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil

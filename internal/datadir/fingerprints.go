@@ -12,8 +12,8 @@ import (
 	"kith/storage/keyfile"
 )
 
-// CopyFingerprints copies the fingerprints of keys between data folders and backups, and returns their tenants.
-// Those that are there already stay: the operator may have changed a key since.
+// CopyFingerprints copies key fingerprints between data directories or backups and returns their tenant
+// names. It never overwrites a fingerprint, because the operator may have rotated that key.
 func CopyFingerprints(from, to string) (tenants []string, err error) {
 	from, to = filepath.Join(from, Fingerprints), filepath.Join(to, Fingerprints)
 	files, err := os.ReadDir(from)

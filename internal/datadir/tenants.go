@@ -8,13 +8,15 @@ import (
 	"kith/storage/keyfile"
 )
 
-// ReadTenants returns the names that WriteTenants has recorded in a data folder, or none if they cannot be read.
+// ReadTenants returns the tenant names that WriteTenants recorded in dir. The result is empty if the file
+// is unreadable.
 func ReadTenants(dir string) []string {
-	text, _ := keyfile.Read(filepath.Join(dir, TenantsFile)) // The folder may be new, or belong to another user.
+	text, _ := keyfile.Read(filepath.Join(dir, TenantsFile)) // The directory may be new or belong to another user.
 	return strings.Fields(string(text))
 }
 
-// WriteTenants records the tenants of a data folder for `kith config check`, which cannot open the store of a running server.
+// WriteTenants records a data directory's tenants for `kith config check`, which cannot open the store of
+// a running server.
 func WriteTenants(dir string, names []string) error {
 	if slices.Equal(names, ReadTenants(dir)) {
 		return nil

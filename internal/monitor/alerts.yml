@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: name this file in rule_files. A test finds each metric in a running server.
+# Prometheus alerting rules for Kith. Add this file to rule_files. A test checks that every metric used here exists.
 groups:
   - name: kith
     rules:
@@ -6,18 +6,18 @@ groups:
         expr: absent(kith_gateway_sessions) or (kith_gateway_sessions offset 1h unless kith_gateway_sessions)
         for: 2m
         labels: {severity: critical}
-        annotations: {summary: "A server reports no metrics, so no other alert about it can fire. See whether it runs."}
+        annotations: {summary: "A server stopped reporting metrics, so its other alerts cannot fire. Check that it is running."}
 
       - alert: KithDiskHangs
         expr: kith_storage_commit_running_seconds > 2
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "The disk does not answer, so nothing is acknowledged."}
+        annotations: {summary: "The disk is not responding, so no writes are being acknowledged."}
 
       - alert: KithDiskFull
         expr: kith_storage_low_space == 1
         labels: {severity: critical}
-        annotations: {summary: "The disk is nearly full, and writes are refused. Make room."}
+        annotations: {summary: "The disk is nearly full and writes are being rejected. Free up space."}
 
       - alert: KithStoreDamaged
         expr: kith_storage_damaged_files > 0
@@ -40,12 +40,12 @@ groups:
         expr: predict_linear(kith_storage_free_bytes[6h], 3 * 86400) < 0
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "At this rate the disk is full within three days."}
+        annotations: {summary: "At the current rate, the disk will be full within 3 days."}
 
       - alert: KithDailyBudgetLow
         expr: kith_budget_used_bytes / (kith_budget_limit_bytes > 0) > 0.6
         labels: {severity: warning}
-        annotations: {summary: "A tenant has used most of a daily storage budget. See the largest writers in the console, or raise the budget."}
+        annotations: {summary: "A tenant has used more than 60% of a daily storage budget. Review usage in the console, or raise the budget."}
 
       - alert: KithMessagesSlow
         expr: >-
@@ -53,35 +53,35 @@ groups:
           or histogram_quantile(0.99, rate(kith_http_request_seconds_bucket{method="Messages.Send"}[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "Messages take more than 50 ms. kith top says why."}
+        annotations: {summary: "The p99 send latency exceeds 50 ms. Run kith top for a diagnosis."}
 
       - alert: KithOverloaded
         expr: rate(kith_host_overloaded_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "The server keeps refusing calls because too many are waiting."}
+        annotations: {summary: "The server is overloaded and has been rejecting calls for 10 minutes."}
 
       - alert: KithClockNotUsed
         expr: kith_host_clock_held == 1
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The machine's clock has jumped. See kith clock."}
+        annotations: {summary: "The system clock jumped and is being ignored. Run kith clock."}
 
       - alert: KithDeadLetters
         expr: increase(kith_host_dead_letters_total[1h]) > 0
         labels: {severity: warning}
-        annotations: {summary: "Something could not be delivered. See kith deadletters list."}
+        annotations: {summary: "A command or webhook event could not be delivered. Run kith deadletters list."}
 
       - alert: KithRetentionLate
         expr: kith_retention_late_seconds > 3600
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "Data has outlived its time by more than an hour. After a change of the policy this passes; otherwise the log says why."}
+        annotations: {summary: "Deletion of expired data is more than 1 hour behind. This is temporary after a policy change; otherwise, check the log."}
 
       - alert: KithPurgeLate
         expr: kith_storage_purge_late_seconds > 6 * 3600
         labels: {severity: warning}
-        annotations: {summary: "Deleted data stays in the files of the store for too long. The log says why; restarts make a purge begin anew."}
+        annotations: {summary: "The purge of deleted data is more than 6 hours overdue. Check the log for errors or frequent restarts."}
 
       - alert: KithWebhookFails
         expr: >-
@@ -89,7 +89,7 @@ groups:
           / sum without (outcome) (rate(kith_webhook_attempts_total[15m])) > 0.5
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "Most events do not reach the webhook of {{ $labels.tenant }}. The console has its answers."}
+        annotations: {summary: "Most webhook deliveries for {{ $labels.tenant }} are failing. See the responses in the console."}
 
       - alert: KithPushFails
         expr: >-
@@ -97,7 +97,7 @@ groups:
           / sum without (outcome) (rate(kith_push_attempts_total[15m])) > 0.5
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "Most notifications of {{ $labels.tenant }} do not reach {{ $labels.provider }}. The label outcome says why."}
+        annotations: {summary: "Most push notifications from {{ $labels.tenant }} to {{ $labels.provider }} are failing. See kith_push_attempts_total by outcome."}
 
       - alert: KithCodesWithheld
         expr: increase(kith_sign_in_codes_total{outcome="withheld"}[15m]) > 0
@@ -107,98 +107,98 @@ groups:
       - alert: KithGraveReportWaits
         expr: kith_reports_waiting{severe="true"} > 0
         labels: {severity: warning}
-        annotations: {summary: "A report in {{ $labels.tenant }} is about danger to a child, or something illegal. The console has it."}
+        annotations: {summary: "A child safety or illegal content report in {{ $labels.tenant }} needs review. Open the console."}
 
       - alert: KithReportsWait
         expr: kith_reports_waiting{severe="false"} > 0
         for: 1d
         labels: {severity: warning}
-        annotations: {summary: "Reports in {{ $labels.tenant }} wait for you. The console has them."}
+        annotations: {summary: "Reports in {{ $labels.tenant }} have been awaiting review for a day. Open the console."}
 
       - alert: KithFileStoreDown
         expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
         for: 6m
         labels: {severity: critical}
-        annotations: {summary: "Files cannot be stored or read. The log says what the folder or the bucket answers."}
+        annotations: {summary: "Files cannot be stored or read. Check the log for disk or S3 errors."}
 
       - alert: KithFileDiskFull
         expr: increase(kith_files_problems_total{problem="disk_full"}[15m]) > 0
         labels: {severity: critical}
-        annotations: {summary: "Uploads are refused because the disk of files.dir is nearly full. Make room."}
+        annotations: {summary: "Uploads are being rejected because the disk that holds files.dir is nearly full. Free up space."}
 
       - alert: KithFileLost
         expr: increase(kith_files_problems_total{problem="object_lost"}[1h]) > 0
         labels: {severity: warning}
-        annotations: {summary: "The bytes of a file are missing. Run kith files check."}
+        annotations: {summary: "An uploaded file is missing from storage. Run kith files check."}
 
       - alert: KithScannerSilent
         expr: increase(kith_files_problems_total{problem="scanner_down"}[15m]) > 0
         for: 20m
         labels: {severity: warning}
-        annotations: {summary: "A scanner gives no verdict, so only their owners can fetch new files."}
+        annotations: {summary: "A file scanner is not responding, so new files are available only to their owners."}
 
       - alert: KithSearchBehind
         expr: kith_index_lag_seconds > 600 or kith_index_built_ratio < 1
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "Searches miss messages, because the index does not catch up. Run kith search."}
+        annotations: {summary: "The search index is behind, so search results are incomplete. Run kith search."}
 
       - alert: KithPanics
         expr: increase(kith_host_panics_total[1h]) + increase(kith_gateway_panics_total[1h]) + increase(kith_http_panics_total[1h]) > 0
         labels: {severity: warning}
-        annotations: {summary: "A request has met a bug. The log says where."}
+        annotations: {summary: "The server recovered from a panic. See the log for details."}
 
       - alert: KithCertificateEnds
         expr: (kith_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "A certificate ends within a week."}
+        annotations: {summary: "A TLS certificate expires within 7 days."}
 
-  # A single server has none of these metrics. Each node reports on all, so the label node says who is meant, and instance who says so.
-  # Give each cluster a job of its own.
+  # Only cluster nodes export these metrics. Each node reports on every node: "instance" is the reporter and "node" is the subject.
+  # Use a separate Prometheus job for each cluster.
   - name: kith-cluster
     rules:
       - alert: KithNoLeader
         expr: kith_cluster_has_leader == 0
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "{{ $labels.instance }} knows no leader, and serves nobody. Run kith cluster status there."}
+        annotations: {summary: "{{ $labels.instance }} has no leader and cannot serve requests. Run kith cluster status on that node."}
 
       - alert: KithNodeAway
         expr: max by (job, node) (kith_cluster_unreachable_seconds) > 300
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.node }} has not been heard for five minutes. Start it again, or replace it."}
+        annotations: {summary: "{{ $labels.node }} has been unreachable for 5 minutes. Restart or replace it."}
 
       - alert: KithNoSpareNode
         expr: max by (job) (kith_cluster_failure_tolerance) < 1
         for: 30m
         labels: {severity: critical}
-        annotations: {summary: "The cluster cannot lose another node. Run kith cluster status."}
+        annotations: {summary: "The cluster cannot tolerate another node failure. Run kith cluster status."}
 
       - alert: KithNodeBehind
         expr: min by (job, node) (kith_cluster_lag_entries) > 10000 and max by (job, node) (kith_cluster_unreachable_seconds) == 0
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.node }} runs, but does not catch up. Look at its disk and its network."}
+        annotations: {summary: "{{ $labels.node }} is running but lags behind the leader. Check its disk and network."}
 
       - alert: KithLeaderKeepsChanging
         expr: max by (job) (increase(kith_cluster_leaders_total[15m])) > 8
         labels: {severity: warning}
-        annotations: {summary: "The leader changes more often than an upgrade explains. Look for a slow disk, a lack of CPU, or lost packets."}
+        annotations: {summary: "The leader is changing frequently. Check for slow disks, CPU starvation or packet loss."}
 
       - alert: KithClocksDiffer
         expr: max by (job) (abs(kith_cluster_clock_ahead_seconds) and kith_cluster_unreachable_seconds == 0) > 0.5
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "The clocks of two nodes are more than half a second apart. Let all machines follow time servers."}
+        annotations: {summary: "Node clocks differ by more than 500 ms. Enable NTP on all machines."}
 
       - alert: KithStoresDiffer
         expr: max by (job) (kith_cluster_store_differs) == 1
         labels: {severity: critical}
-        annotations: {summary: "The stores of two nodes are not equal. Run kith cluster check."}
+        annotations: {summary: "The nodes' stores have diverged. Run kith cluster check."}
 
       - alert: KithSettingsDiffer
         expr: max by (job) (kith_cluster_settings_differ) == 1
         for: 30m
         labels: {severity: warning}
-        annotations: {summary: "The nodes have different tenants, policies, keys or assistants. kith cluster status says which one; make them equal."}
+        annotations: {summary: "Nodes have different tenants, policies, keys or assistants. Run kith cluster status to find the mismatched node."}

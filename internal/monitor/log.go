@@ -7,24 +7,24 @@ import (
 	"sync"
 )
 
-// maxLogLines and maxLogBytes bound a Log. A line with a stack has some KB.
+// maxLogLines and maxLogBytes limit the size of a Log. A line with a stack trace can be several KB.
 const maxLogLines, maxLogBytes = 1000, 1 << 20
 
-// A Log keeps the latest lines that a slog.JSONHandler writes to it. One that repeats the line before it is
-// only counted, so that one trouble does not push out all others.
+// A Log retains the most recent lines from a slog.JSONHandler. Consecutive duplicates are collapsed into a
+// count, so that a recurring error does not evict everything else.
 type Log struct {
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	lines []line
 	bytes int
 }
 
-// A line is cut after its first field, the time.
+// A line is a log record, split after its timestamp so that duplicates can be detected.
 type line struct {
 	time, rest string
 	times      int
 }
 
-// Write takes one line.
+// Write appends text, which must be exactly one JSON log record.
 func (l *Log) Write(text []byte) (int, error) {
 	time, rest, _ := strings.Cut(string(text), ",")
 	l.mu.Lock()
@@ -41,7 +41,7 @@ func (l *Log) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Lines returns the lines, the oldest first, each with the field "times".
+// Lines returns the records, oldest first, each with its repeat count in a "times" field.
 func (l *Log) Lines() []json.RawMessage {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,10 +9,10 @@ import (
 
 const idleSeconds = "kith_machine_idle_seconds_total"
 
-// MachineCollector returns the metric that tells a slow disk from a machine that other programs keep busy. Commits
-// take longer in both cases.
+// MachineCollector returns a collector for machine-wide CPU idle time. This metric shows whether slow
+// commits are caused by the disk or by other programs competing for CPU.
 func MachineCollector() prometheus.Collector {
-	opts := prometheus.CounterOpts{Name: idleSeconds, Help: "Time for which the cores of the machine had nothing to do, or waited for a disk."}
+	opts := prometheus.CounterOpts{Name: idleSeconds, Help: "Total time that the machine's CPU cores spent idle or waiting for I/O."}
 	return prometheus.NewCounterFunc(opts, func() float64 {
 		proc, err := procfs.NewDefaultFS()
 		if err != nil {

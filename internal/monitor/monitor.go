@@ -1,6 +1,6 @@
-// Package monitor derives a server's current state, its history and the causes of slow messages
-// from its metrics. The console and `kith top` display the results. grafana.json and alerts.yml
-// offer the same for Prometheus.
+// Package monitor uses a server's metrics to report its health, keep a history and diagnose slow messages.
+// The console and `kith top` display the results. grafana.json and alerts.yml provide the equivalent for
+// Prometheus.
 package monitor
 
 import (
@@ -20,60 +20,63 @@ import (
 )
 
 const (
-	// every is the time between two readings.
+	// every is the sampling interval.
 	every = 10 * time.Second
-	// maxPoints bounds the points of a span. 360: a chart is about twice as many pixels wide.
+	// maxPoints limits the points per chart, giving about one point per two pixels.
 	maxPoints = 360
-	// recentSnapshots is how many readings "now" goes back: 20 to 30 seconds.
+	// recentSnapshots is the number of samples behind the current statistics, which cover 20 to 30
+	// seconds.
 	recentSnapshots = 3
-	// keepEvery is how many readings a crash may lose, five minutes. hourSnapshots of these are an hour.
+	// The history is saved every keepEvery samples (5 minutes), and hourSnapshots such intervals make an
+	// hour.
 	keepEvery, hourSnapshots = 30, 12
-	// maxMarks bounds the marks. 1,000: a month with a backup each hour.
+	// maxMarks limits the retained marks. It allows for a month of hourly backups.
 	maxMarks = 1000
 )
 
-// spans have the time between two points of each chart.
+// spans maps each chart's time range to the interval between its points.
 var spans = map[string]time.Duration{"hour": every, "day": 24 * every, "month": 30 * 24 * every}
 
-// A Point has the figures of the time since the one before it.
+// A Point holds the statistics for the interval since the previous point.
 type Point struct {
 	At      time.Time `json:"at"`
 	Figures Stats     `json:"figures"`
 }
 
-// A Mark is something that may explain a chart.
+// A Mark is a chart annotation for a server start or a backup.
 type Mark struct {
 	At     time.Time `json:"at"`
 	What   string    `json:"what"`
-	Name   string    `json:"name"` // of the version or the backup
+	Name   string    `json:"name"` // server version or backup name
 	TookMs int64     `json:"took_ms,omitempty"`
 }
 
-// What a Mark can be.
+// Values of Mark.What.
 const Start, Backup = "start", "backup"
 
 // history is the chart data that survives a restart. It contains no personal data.
 type history struct {
-	Points map[string][]Point `json:"points"` // by span, the oldest first
+	Points map[string][]Point `json:"points"` // by span, oldest first
 	Marks  []Mark             `json:"marks"`
 }
 
-// A Monitor reads the metrics of its server. It is safe for concurrent use.
+// A Monitor samples a server's metrics and keeps their history. It is safe for concurrent use.
 type Monitor struct {
 	metrics prometheus.Gatherer
 	path    string
 	log     *slog.Logger
 	now     func() time.Time // time.Now, except in tests
-	marked  chan struct{}    // there is a mark to save
+	marked  chan struct{}    // signals that a new mark needs saving
 
-	mu           sync.Mutex // guards what is below
+	mu           sync.Mutex // guards the fields below
 	history      history
-	began        map[string]snapshot // by span: where its next point begins
-	recent, hour []snapshot          // the oldest first; never empty
+	began        map[string]snapshot // the start of each span's next point
+	recent, hour []snapshot          // oldest first; never empty
 	snapshots    int
 }
 
-// Open returns a Monitor with the past that a file has. Without one that it can read, the charts begin now.
+// Open returns a Monitor with the history saved at path. If the file is missing or unreadable, the history
+// starts empty.
 func Open(path string, metrics prometheus.Gatherer, log *slog.Logger, now func() time.Time) *Monitor {
 	m := &Monitor{metrics: metrics, path: path, log: log, now: now, marked: make(chan struct{}, 1), began: map[string]snapshot{}}
 	text, err := os.ReadFile(path)
@@ -81,7 +84,7 @@ func Open(path string, metrics prometheus.Gatherer, log *slog.Logger, now func()
 		err = json.Unmarshal(text, &m.history)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("the earlier figures cannot be read, so the charts begin now", "file", path, "error", err)
+		log.Warn("failed to load metric history; starting with empty charts", "file", path, "error", err)
 	}
 	if err != nil || m.history.Points == nil {
 		m.history = history{Points: map[string][]Point{}}
@@ -94,7 +97,7 @@ func Open(path string, metrics prometheus.Gatherer, log *slog.Logger, now func()
 	return m
 }
 
-// Run takes readings until stop is closed.
+// Run samples the metrics until stop is closed.
 func (m *Monitor) Run(stop <-chan struct{}) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -114,7 +117,7 @@ func (m *Monitor) Run(stop <-chan struct{}) {
 	}
 }
 
-// Mark notes that something has happened now.
+// Mark adds a chart annotation at the current time.
 func (m *Monitor) Mark(what, name string, took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -125,24 +128,24 @@ func (m *Monitor) Mark(what, name string, took time.Duration) {
 	}
 }
 
-// Marks returns all marks, the oldest first.
+// Marks returns all marks, oldest first.
 func (m *Monitor) Marks() []Mark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.history.Marks)
 }
 
-// A Report says how a server is.
+// A Report summarizes a server's health.
 type Report struct {
 	At       time.Time `json:"at"`
 	Notices  []Notice  `json:"notices"`
-	Now      Stats     `json:"now"` // of the last half minute
+	Now      Stats     `json:"now"` // covers the last 30 seconds
 	BudgetMs int       `json:"budget_ms"`
-	Methods  []Method  `json:"methods"` // with a chart of the last hour, otherwise of the last half minute
+	Methods  []Method  `json:"methods"` // covers the last hour if Chart is set, otherwise the last 30 seconds
 	Chart    *Chart    `json:"chart,omitempty"`
 }
 
-// A Chart has the figures of a span, up to now. It has no points where the server did not run.
+// A Chart is a time series that ends now. It has gaps where the server was not running.
 type Chart struct {
 	From        time.Time `json:"from"`
 	StepSeconds float64   `json:"step_seconds"`
@@ -150,10 +153,11 @@ type Chart struct {
 	Marks       []Mark    `json:"marks"`
 }
 
-// Report reads the metrics now. Without a span it has no chart.
+// Report returns the server's current health. span is "hour", "day" or "month" to include a chart, or ""
+// to omit it.
 func (m *Monitor) Report(span string) (Report, error) {
 	if span != "" && spans[span] == 0 {
-		return Report{}, entity.Errorf(entity.Invalid, "span must be hour, day or month")
+		return Report{}, entity.ErrFieldInvalid.With("span", "must be hour, day or month")
 	}
 	r := m.read()
 	m.mu.Lock()
@@ -161,12 +165,12 @@ func (m *Monitor) Report(span string) (Report, error) {
 	lately := r.since(m.recent[0])
 	now, gone := lately.stats()
 	report := Report{At: r.at.UTC(), Now: now, BudgetMs: BudgetMs, Notices: append([]Notice{}, now.notices()...), Methods: lately.slowest()}
-	if now[SendMs] > BudgetMs { // Then the first notice says why.
+	if now[SendMs] > BudgetMs { // The first notice explains the slowness.
 		report.Notices[0].Since = m.slowSince()
 	}
 	report.Notices = append(report.Notices, r.since(m.hour[0]).fileNotices()...)
 	for _, metric := range gone {
-		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so the figures that need it are empty."})
+		report.Notices = append(report.Notices, Notice{What: "A metric is missing", Why: "The server does not report " + metric + ", so statistics that depend on it are unavailable."})
 	}
 	if span != "" {
 		report.Methods, report.Chart = r.since(m.hour[0]).slowest(), m.chart(span, r)
@@ -174,7 +178,7 @@ func (m *Monitor) Report(span string) (Report, error) {
 	return report, nil
 }
 
-// slowSince returns the first slow point after the last quick one. m.mu is held.
+// slowSince returns when the current period of high latency started. The caller must hold m.mu.
 func (m *Monitor) slowSince() (since time.Time) {
 	for _, p := range slices.Backward(m.history.Points["hour"]) {
 		if took, any := p.Figures[SendMs]; took > BudgetMs {
@@ -186,7 +190,8 @@ func (m *Monitor) slowSince() (since time.Time) {
 	return since
 }
 
-// chart leaves out what a clock has written that was ahead. m.mu is held.
+// chart builds the chart for span, skipping future points recorded while the clock was wrong. The caller
+// must hold m.mu.
 func (m *Monitor) chart(span string, r snapshot) *Chart {
 	c := &Chart{From: r.at.Add(-maxPoints * spans[span]).UTC(), StepSeconds: spans[span].Seconds()}
 	outside := func(at time.Time) bool { return at.Before(c.From) || at.After(r.at) }
@@ -205,11 +210,12 @@ func (snap snapshot) point(began snapshot) Point {
 }
 
 func (m *Monitor) read() snapshot {
-	families, _ := m.metrics.Gather() // What has failed is missing, and reported as that.
+	families, _ := m.metrics.Gather() // Metrics that fail to gather are reported as missing.
 	return read(families, m.now())
 }
 
-// sample takes a reading, and reports whether it is time to save. The last one ends a point of each span.
+// sample records a snapshot and reports whether the history is due to be saved. If last is set, it also
+// completes the current point of every span.
 func (m *Monitor) sample(last bool) (due bool) {
 	r := m.read()
 	m.mu.Lock()
@@ -235,11 +241,11 @@ func (m *Monitor) save() {
 		err = keyfile.Replace(m.path, text)
 	}
 	if err != nil {
-		m.log.Warn("the figures cannot be saved, so a restart empties the charts", "error", err)
+		m.log.Warn("failed to save metric history", "error", err)
 	}
 }
 
-// appendBounded appends an item, and keeps the last ones.
+// appendBounded appends item, dropping the oldest items so that the length does not exceed most.
 func appendBounded[T any](all []T, item T, most int) []T {
 	return append(all[max(0, len(all)-most+1):], item)
 }

@@ -116,14 +116,14 @@ func TestReport_MissingMetricIsNotZero(t *testing.T) {
 func TestNotices_ExplainSlowMessages(t *testing.T) {
 	for want, f := range map[string]Stats{
 		"[]":                  {Messages: 1, Refused: 9, SendMs: 3, DiskMs: 2, CoresUsed: 2, Cores: 2},
-		"wait for the disk":   {SendMs: 490, DiskMs: 2, DiskWorstMs: 200, CoresUsed: .1, Cores: 2},
-		"processor is busy":   {SendMs: 90, DiskWorstMs: 30, CoresUsed: 1.9, Cores: 2},
-		"other programs keep": {SendMs: 90, DiskWorstMs: 30, CoresUsed: .3, Cores: 2, CoresIdle: .01},
+		"high disk latency":   {SendMs: 490, DiskMs: 2, DiskWorstMs: 200, CoresUsed: .1, Cores: 2},
+		"CPU is saturated":    {SendMs: 90, DiskWorstMs: 30, CoresUsed: 1.9, Cores: 2},
+		"other programs are":  {SendMs: 90, DiskWorstMs: 30, CoresUsed: .3, Cores: 2, CoresIdle: .01},
 		"cannot keep up":      {SendMs: 900, DiskWorstMs: 800, Stalls: 1},
-		"neither the disk":    {SendMs: 300, DiskWorstMs: 1, CoresUsed: .1, Cores: 2},
-		"does not answer":     {DiskHangsMs: 9000}, // No message has ended, so none was measured.
-		"None of the last 6":  {Refused: 6, SendMs: 4},
-		"refused 7 calls":     {Overloaded: 7},
+		"look healthy":        {SendMs: 300, DiskWorstMs: 1, CoresUsed: .1, Cores: 2},
+		"is not responding":   {DiskHangsMs: 9000}, // No message has ended, so none was measured.
+		"The last 6 messages": {Refused: 6, SendMs: 4},
+		"rejected 7 calls":    {Overloaded: 7},
 	} {
 		if got := f.notices(); len(got) > 1 || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%v: %v, want %q", f, got, want)
@@ -181,10 +181,10 @@ func TestNotices_FileProblemLastsOneHour(t *testing.T) {
 	if got := len(s.report("").Notices) - others; got != 4 {
 		t.Errorf("%d more notices, want 4", got)
 	}
-	if s.run(50*time.Minute, .0015); !strings.Contains(fmt.Sprint(s.report("").Notices), "A file is lost") {
+	if s.run(50*time.Minute, .0015); !strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
 		t.Error("after 50 minutes there is no notice")
 	}
-	if s.run(20*time.Minute, .0015); strings.Contains(fmt.Sprint(s.report("").Notices), "A file is lost") {
+	if s.run(20*time.Minute, .0015); strings.Contains(fmt.Sprint(s.report("").Notices), "A file is missing") {
 		t.Error("after 70 minutes there is still a notice")
 	}
 }

@@ -13,11 +13,11 @@ import (
 // snapshot holds the metrics at one moment, or the difference between two moments.
 type snapshot struct {
 	at         time.Time
-	seconds    float64                // between the two
-	gauges     map[string]float64     // by name, added up over their labels
-	counters   map[string]float64     // likewise
-	histograms map[string]histogram   // of histograms without labels
-	methods    map[string]methodCalls // only those that were called, over sockets and HTTP together
+	seconds    float64                // the interval's length, for a difference
+	gauges     map[string]float64     // by name, summed over labels
+	counters   map[string]float64     // by name, summed over labels
+	histograms map[string]histogram   // unlabeled histograms only
+	methods    map[string]methodCalls // called methods only; socket and HTTP calls combined
 }
 
 // methodCalls counts and times the calls of one method.
@@ -26,10 +26,10 @@ type methodCalls struct {
 	ok, refused float64
 }
 
-// A histogram counts durations by the upper bound of their bucket, in seconds.
+// A histogram maps each bucket's upper bound, in seconds, to its noncumulative count.
 type histogram map[float64]float64
 
-// The metrics of methods. Each has the label "method", and the counters have "code".
+// Per-method metrics. All have a "method" label, and the counters also have a "code" label.
 const (
 	socketCalls   = "kith_gateway_rpc_total"
 	socketSeconds = "kith_gateway_rpc_seconds"
@@ -37,7 +37,7 @@ const (
 	httpSeconds   = "kith_http_request_seconds"
 )
 
-// fileProblems is not added up: a reading has its name, a space and the problem.
+// fileProblems is not summed over labels. A snapshot stores it under "<metric name> <problem>".
 const fileProblems = "kith_files_problems_total"
 
 func read(families []*dto.MetricFamily, at time.Time) snapshot {
@@ -47,7 +47,7 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 		for _, m := range f.Metric {
 			switch {
 			case name == socketCalls, name == socketSeconds, name == httpCalls, name == httpSeconds:
-				r.counters[name] = 0 // It is there.
+				r.counters[name] = 0 // Record that the metric exists.
 				r.addCalls(m)
 			case name == fileProblems:
 				r.counters[name+" "+label(m, "problem")] = m.Counter.GetValue()
@@ -65,7 +65,7 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 
 func (snap snapshot) addCalls(m *dto.Metric) {
 	method, code, n := label(m, "method"), label(m, "code"), m.Counter.GetValue()
-	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Without a dot it is a page.
+	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Names without a dot are pages, not methods.
 		return
 	}
 	c := snap.methods[method]
@@ -74,7 +74,7 @@ func (snap snapshot) addCalls(m *dto.Metric) {
 		c.took = c.took.plus(1, histogramOf(m.Histogram))
 	case code == "ok" || code == "200":
 		c.ok += n
-	case code != "204": // That answers a browser which asks whether it may call.
+	case code != "204": // 204 is the response to a CORS preflight.
 		c.refused += n
 	}
 	snap.methods[method] = c
@@ -89,7 +89,7 @@ func label(m *dto.Metric, name string) string {
 	return ""
 }
 
-// since returns what has happened after an earlier reading. Gauges keep their values.
+// since returns the difference between snap and an earlier snapshot. Gauges keep their current values.
 func (snap snapshot) since(before snapshot) snapshot {
 	d := read(nil, snap.at)
 	d.seconds, d.gauges = max(snap.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), snap.gauges
@@ -124,7 +124,8 @@ func (h histogram) plus(factor float64, other histogram) histogram {
 	return sum
 }
 
-// quantileMs estimates as Prometheus does. It returns NaN if nothing was counted.
+// quantileMs estimates a quantile in milliseconds, like Prometheus's histogram_quantile. It returns NaN
+// for an empty histogram.
 func (h histogram) quantileMs(q float64) float64 {
 	rank, lower := 0.0, 0.0
 	for _, n := range h {

@@ -9,25 +9,25 @@ import (
 // Stats holds values derived from the metrics, by name. An unknown value is absent, not 0.
 type Stats map[string]float64
 
-// The names of the figures. Durations are the 99th percentile.
+// Keys of Stats. Latencies are p99 unless noted otherwise.
 const (
 	Connected   = "connected"
 	Messages    = "messages_per_second"
 	Refused     = "messages_refused"
 	SendMs      = "send_ms"       // from a message's arrival until it is durable
-	DiskMs      = "disk_ms"       // of one commit
-	DiskWorstMs = "disk_worst_ms" // of the slowest commit, which is one of many but may hold up most messages
-	DiskHangsMs = "disk_hangs_ms" // for how long the current commit has been running
+	DiskMs      = "disk_ms"       // commit latency
+	DiskWorstMs = "disk_worst_ms" // the slowest commit, which alone can delay most messages
+	DiskHangsMs = "disk_hangs_ms" // age of the commit in progress
 	Stalls      = "write_stalls"
 	Waiting     = "calls_waiting"
 	Overloaded  = "calls_overloaded"
 	CoresUsed   = "cores_used"
 	Cores       = "cores"
-	CoresIdle   = "cores_idle" // of the whole machine
+	CoresIdle   = "cores_idle" // machine-wide
 	Memory      = "memory_bytes"
 	Free        = "free_bytes"
 	Stored      = "store_bytes"
-	FileBytes   = "file_bytes" // in the folder or the bucket
+	FileBytes   = "file_bytes" // size of uploaded files, on disk or in S3
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 	commitSeconds = "kith_storage_commit_seconds"
 )
 
-// sources say how each figure is computed from a metric.
+// sources defines how each statistic is computed from a metric.
 var sources = []struct {
 	figure, metric string
 	of             func(r snapshot, metric string) float64
@@ -63,7 +63,7 @@ func level(r snapshot, metric string) float64    { return r.gauges[metric] }
 func increase(r snapshot, metric string) float64 { return r.counters[metric] }
 func rate(r snapshot, metric string) float64     { return r.counters[metric] / r.seconds }
 
-// stats returns the figures, and the metrics that the server should have and does not.
+// stats returns the statistics and the names of any expected metrics that are missing.
 func (snap snapshot) stats() (all Stats, gone []string) {
 	all = Stats{}
 	for _, s := range sources {
@@ -79,7 +79,7 @@ func (snap snapshot) stats() (all Stats, gone []string) {
 
 func rounded(v float64) float64 { return math.Round(v*1000) / 1000 }
 
-// A Method says how the calls of one method went.
+// A Method holds the call counts and latencies of one API method.
 type Method struct {
 	Name    string  `json:"name"`
 	Calls   int     `json:"calls"`
@@ -88,7 +88,7 @@ type Method struct {
 	P99Ms   float64 `json:"p99_ms"`
 }
 
-// slowest returns the methods that were called, the slowest first.
+// slowest returns the methods that were called, by descending p99 latency.
 func (snap snapshot) slowest() []Method {
 	all := []Method{}
 	for name, c := range snap.methods {

@@ -10,7 +10,7 @@ import (
 	"kith/internal/service/translate"
 )
 
-// openAssistants prepares the answering of questions. It begins with Serve.
+// openAssistants creates the assistant worker, which is idle until its Serve method is called.
 func (n *Node) openAssistants(registry *entity.Registry) (err error) {
 	tenants := map[string]moderation.Config{}
 	for name, t := range n.Config.Tenants {
@@ -23,7 +23,8 @@ func (n *Node) openAssistants(registry *entity.Registry) (err error) {
 	return err
 }
 
-// reviewersOf returns the names of a tenant's reviewers that are not on this machine, as its register has them.
+// reviewersOf returns the names of a tenant's external moderation services, as listed in its register of
+// data processors.
 func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
 	for _, p := range n.processorRegister(tenant).Parties {
 		if p.Use != processors.Moderation && p.Use != processors.Reviewer {
@@ -36,11 +37,11 @@ func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
 	return names
 }
 
-// openTranslations lets people have messages translated and transcribed.
+// openTranslations creates the translation and transcription service.
 func (n *Node) openTranslations() (err error) {
 	tenants := map[entity.Tenant]translate.Tenant{}
 	for name := range n.Config.Tenants {
-		number, _ := n.Host.Tenant(name) // All tenants got one at the start.
+		number, _ := n.Host.Tenant(name) // Every configured tenant is registered at startup.
 		tenants[number] = n.Config.TranslationConfig(name)
 	}
 	n.translations, err = translate.New(translate.Deps{

@@ -14,7 +14,6 @@ import (
 	"time"
 	"unicode"
 
-	"kith/actors/entity"
 	feature "kith/actors/feature/files"
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
@@ -29,7 +28,7 @@ import (
 // maxBackupNameBytes leaves room for a suffix within the 255 bytes of a file name.
 const maxBackupNameBytes = 200
 
-// Backup implements httpapi.Admin. It writes only to the backup folder and the bucket.
+// Backup implements httpapi.Admin. It never writes outside the backup directory and bucket.
 func (o Operator) Backup(name string) (location string, copied httpapi.BackupFiles, err error) {
 	if name != "" {
 		if name, err = o.parseBackupName(name); err != nil {
@@ -37,7 +36,7 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 		}
 	}
 	if !o.backups.running.TryLock() {
-		return "", copied, entity.Errorf(entity.Conflict, "another backup is not finished yet")
+		return "", copied, errBackupInProgress
 	}
 	defer o.backups.running.Unlock()
 	ctx, cancel := o.untilDraining()
@@ -49,7 +48,7 @@ func (o Operator) Backup(name string) (location string, copied httpapi.BackupFil
 	return o.createBackup(ctx, name, all)
 }
 
-// parseBackupName accepts a name, or a path in the backup folder, and returns the name.
+// parseBackupName validates a backup name, or a path in the backup directory, and returns the name.
 func (n *Node) parseBackupName(name string) (string, error) {
 	dir := filepath.Clean(name)
 	if !filepath.IsAbs(dir) {
@@ -57,17 +56,17 @@ func (n *Node) parseBackupName(name string) (string, error) {
 	}
 	switch name = filepath.Base(dir); {
 	case filepath.Dir(dir) != n.BackupDir || dir == n.BackupDir:
-		return "", entity.Errorf(entity.Denied, "backups are only written to %s; use a name without a path, or change backup.dir or backup.s3", n.backups.Destination())
+		return "", errBackupPathNotAllowed.With(n.backups.Destination())
 	case strings.ContainsFunc(name, unicode.IsControl) || len(name) > maxBackupNameBytes:
-		return "", entity.Errorf(entity.Invalid, "the name of a backup must have at most %d bytes and no control characters", maxBackupNameBytes)
+		return "", errInvalidBackupName.With(maxBackupNameBytes)
 	case strings.HasSuffix(name, backup.UnfinishedSuffix) || strings.HasPrefix(name, backup.S3Prefix) || name == datadir.ErasedFile:
-		return "", entity.Errorf(entity.Invalid, "the name %s is reserved; use another name", name)
+		return "", errBackupNameReserved.With(name)
 	}
 	return name, nil
 }
 
-// createBackup makes a backup and applies retention. An empty name selects a timestamp.
-// The caller holds backups.running.
+// createBackup creates a backup and applies retention. An empty name defaults to a timestamp. The caller
+// must hold backups.running.
 func (n *Node) createBackup(ctx context.Context, name string, existing []backup.Info) (location string, copied httpapi.BackupFiles, err error) {
 	isTaken := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(n.BackupDir, name))
@@ -80,12 +79,12 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	}
 	for i := 2; isTaken(b.Name); i++ {
 		if b.Named {
-			return "", copied, entity.Errorf(entity.Conflict, "%s already exists; use another name", name)
+			return "", copied, errBackupExists.With(name)
 		}
 		b.Name = fmt.Sprintf("%s-%d", b.At.Format(backup.NameLayout), i)
 	}
-	if err := n.Host.CatchUp(); err != nil { // It may be the last node that is left.
-		n.Log.Warn("this node has no leader, so the backup may lack writes that other nodes have acknowledged")
+	if err := n.Host.CatchUp(); err != nil { // Back up anyway: this may be the last surviving node.
+		n.Log.Warn("no leader; the backup may be missing writes acknowledged by other nodes")
 	}
 	location, copied, err = n.writeBackup(ctx, b)
 	n.Erasures.recheckBucket.Store(true)
@@ -95,7 +94,7 @@ func (n *Node) createBackup(ctx context.Context, name string, existing []backup.
 	n.Console.Monitor.Mark(monitor.Backup, b.Name, time.Since(began))
 	n.Log.Info("backed up", "backup", location, "took", time.Since(began), "files", copied.Objects)
 	if copied.Lost > 0 {
-		n.Log.Error("uploaded files are missing or damaged, also in the backup; run kith files check --read", "files", copied.Lost)
+		n.Log.Error("backup is incomplete because uploaded files are missing or damaged; run kith files check --read", "files", copied.Lost)
 	}
 	n.applyRetention(ctx)
 	return location, copied, nil
@@ -108,14 +107,14 @@ func (n *Node) recordBackupResult(err error) error {
 		return nil
 	}
 	n.backups.failedAt.Store(new(n.Host.Now()))
-	n.Log.Error("a backup has failed", "error", err)
+	n.Log.Error("backup failed", "error", err)
 	return err
 }
 
-// writeBackup builds a backup in a temporary folder, and then renames or uploads it.
+// writeBackup builds a backup in a temporary directory, then renames or uploads it.
 func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string, copied httpapi.BackupFiles, err error) {
 	if err := keyfile.MakeFolder(n.BackupDir); err != nil {
-		return "", copied, fmt.Errorf("create the folder for backups: %w", err)
+		return "", copied, fmt.Errorf("create the backup directory: %w", err)
 	}
 	if err := n.dropUnfinished(); err != nil {
 		return "", copied, err
@@ -125,8 +124,8 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 		return "", copied, err
 	}
 	defer folder.Close()                                 //nolint:errcheck // It was only locked.
-	_ = syscall.Flock(int(folder.Fd()), syscall.LOCK_SH) // Not every file system has locks.
-	// The random part separates servers that share the folder and the schedule.
+	_ = syscall.Flock(int(folder.Fd()), syscall.LOCK_SH) // Best effort: some file systems do not support locks.
+	// The random suffix prevents collisions between servers that share a directory and schedule.
 	began, temp := time.Now(), filepath.Join(n.BackupDir, b.Name+"."+rand.Text()+backup.UnfinishedSuffix)
 	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	if err := n.requireBackupSpace(n.checkpointBytes(temp)); err != nil {
@@ -149,8 +148,9 @@ func (n *Node) writeBackup(ctx context.Context, b backup.Info) (location string,
 	return location, copied, errors.Join(os.Rename(temp, location), keyfile.SyncFolder(n.BackupDir))
 }
 
-// checkpointBytes estimates the disk space for a checkpoint at the unused path to. Hard-linked tables
-// count in full, because the next purge rewrites the originals, unless they are kept only for an upload.
+// checkpointBytes estimates the disk space that a checkpoint needs. The path to must not exist.
+// Hard-linked SSTables count in full, because the next purge rewrites the originals. The exception is an
+// S3 backup, whose links are removed after the upload.
 func (n *Node) checkpointBytes(to string) (bytes int64) {
 	store := filepath.Join(n.Config.DataDir, datadir.Store)
 	entries, _ := os.ReadDir(store) // The checkpoint reports an unreadable store.
@@ -167,8 +167,8 @@ func (n *Node) checkpointBytes(to string) (bytes int64) {
 	return bytes
 }
 
-// requireBackupSpace returns an error if writing bytes to the backup folder would leave less than
-// twice storage.min_free_bytes. Below that, the server refuses uploads.
+// requireBackupSpace returns an error if writing bytes to the backup directory would leave less than twice
+// storage.min_free_bytes free, which is the threshold for rejecting uploads.
 func (n *Node) requireBackupSpace(bytes int64) error {
 	if err := backup.RequireSpace(n.BackupDir, bytes+2*n.Config.Storage.MinFreeBytes); err != nil {
 		return fmt.Errorf("%w, including twice storage.min_free_bytes; free some space, lower backup.keep, or change backup.dir", err)
@@ -176,8 +176,8 @@ func (n *Node) requireBackupSpace(bytes int64) error {
 	return nil
 }
 
-// dropUnfinished deletes what crashes have left of backups, because that has people's data. It waits for another time
-// while a server that shares the folder writes one.
+// dropUnfinished deletes partial backups left by crashes, since they contain user data. It does nothing
+// while another server is writing a backup to the same directory.
 func (n *Node) dropUnfinished() error {
 	folder, err := os.Open(n.BackupDir)
 	if err != nil {
@@ -199,20 +199,19 @@ func (n *Node) dropUnfinished() error {
 	return nil
 }
 
-// dropUnfinishedAtStart only warns: during a recovery backups are often read-only.
+// dropUnfinishedAtStart calls dropUnfinished but only logs errors, because the backup directory is often
+// read-only during disaster recovery.
 func (n *Node) dropUnfinishedAtStart() {
 	if err := n.dropUnfinished(); err != nil && !errors.Is(err, os.ErrNotExist) {
-		n.Log.Warn("the folder for backups may have parts of one that was not finished", "error", err)
+		n.Log.Warn("failed to delete unfinished backups", "error", err)
 	}
 }
 
-// A backup has its objects where a data folder has them: in files/objects.
-
-// backupCacheBytes is the cache with which the rows of a backup are read. Most are read once.
+// backupCacheBytes is the cache size for scanning a backup. It is small because most rows are read once.
 const backupCacheBytes = 8 << 20
 
-// copyAll writes a checkpoint and its uploaded files into a new folder. Deletions wait meanwhile,
-// so every object that the checkpoint refers to still exists.
+// copyAll writes a checkpoint and its uploaded files to a new directory. It pauses file deletions, so
+// every object that the checkpoint references still exists.
 func (n *Node) copyAll(dir string) (done httpapi.BackupFiles, err error) {
 	if n.Config.Files.S3.Set() {
 		return httpapi.BackupFiles{InS3: true}, n.DB.Checkpoint(dir)
@@ -227,8 +226,8 @@ func (n *Node) copyAll(dir string) (done httpapi.BackupFiles, err error) {
 	return done, err
 }
 
-// copyObjects copies the objects that the rows of a backup name, and no others: after a restore no erasure
-// would find those of later uploads.
+// copyObjects copies the objects that the checkpoint in dir references to dir/files/objects. It excludes
+// newer uploads, which a restore would leave orphaned and out of reach of erasure.
 func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.BackupFiles, err error) {
 	mirror, err := objects.NewMirror(filepath.Join(n.Config.FilesDir(), datadir.Objects), filepath.Join(dir, datadir.Files, datadir.Objects))
 	if err != nil {
@@ -242,16 +241,16 @@ func (n *Node) copyObjects(ctx context.Context, dir string) (done httpapi.Backup
 	err = feature.Objects(n.Host.Registry, rows, func(object feature.Object) error {
 		name, want := files.Name(object.Tenant, object.Name), int64(object.Bytes)
 		if want == 0 {
-			return nil // An unfinished upload begins again after a restore.
+			return nil // Unfinished uploads restart after a restore.
 		}
 		if n.Host.Clustered() {
-			_, _ = n.clusterFiles.Fetch(ctx, name, want, object.MatchesHash) // If it is still missing, it is counted.
+			_, _ = n.clusterFiles.Fetch(ctx, name, want, object.MatchesHash) // If this fails, the object is counted as lost below.
 		}
 		if err := n.requireBackupSpace(want); err != nil {
 			return err
 		}
 		bytes, err := mirror.Add(ctx, name)
-		if err == nil && bytes == want && !mirror.Linked(name) { // Older links have the same damage, but older copies may be whole.
+		if err == nil && bytes == want && !mirror.Linked(name) { // Verify only copies: older backups share a hard link's damage, but may hold an intact copy.
 			err = files.Verify(ctx, mirror.Copies(), name, want, object.MatchesHash)
 		}
 		switch {

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// backupPollInterval is how often a node checks whether it leads and a backup is due.
+	// backupPollInterval is how often a node checks whether it is the leader and a backup is due.
 	backupPollInterval = time.Second
 	// A failed scheduled backup is retried with exponential backoff between these delays.
 	minBackupRetry, maxBackupRetry = time.Minute, time.Hour
-	// retentionInterval is how often expired backups are deleted, besides after each backup.
+	// retentionInterval is how often expired backups are deleted. Retention also runs after each backup.
 	retentionInterval = time.Hour
 	// unscheduledInterval is how often a server without a schedule expects a backup.
 	unscheduledInterval = 7 * 24 * time.Hour
@@ -31,14 +31,14 @@ const (
 	backupGrace = 2 * time.Hour
 )
 
-// backupState is a node's view of its backups. The schedule stores nothing: the next run follows
-// from the newest backup, so it survives restarts and changes of leader.
+// backupState is a node's view of its backups. The next scheduled run is derived from the newest backup,
+// so the schedule survives restarts and leader changes without storing any state.
 type backupState struct {
 	backup.Repository
-	schedule cron.Schedule // nil: none
+	schedule cron.Schedule // nil if backups are not scheduled
 	started  time.Time
 
-	running  sync.Mutex                    // held while a backup is made
+	running  sync.Mutex                    // held while a backup is in progress
 	failedAt atomic.Pointer[time.Time]     // nil unless the last attempt failed
 	listed   atomic.Pointer[[]backup.Info] // the last listing, newest first
 }
@@ -54,7 +54,7 @@ func (n *Node) openBackups() (err error) {
 	return err
 }
 
-// runBackups makes the scheduled backups and applies retention until the node stops.
+// runBackups creates scheduled backups and applies retention until the node stops.
 func (n *Node) runBackups() {
 	ctx, cancel := n.untilDraining()
 	defer cancel()
@@ -95,7 +95,7 @@ func (n *Node) isBackupDue() bool {
 	return n.lastBackup().IsZero() || n.backupOverdue() > 0
 }
 
-// backupOverdue returns for how long a backup has been due, or 0.
+// backupOverdue returns how long ago the next backup became due, or 0 if it is not due yet.
 func (n *Node) backupOverdue() time.Duration { return max(0, n.Host.Now().Sub(n.nextBackup())) }
 
 // nextBackup returns when the next backup is due, which may be in the past.
@@ -139,7 +139,7 @@ func (n *Node) listBackups(ctx context.Context) ([]backup.Info, error) {
 
 // applyRetention deletes expired backups and abandoned uploads, and logs failures.
 func (n *Node) applyRetention(ctx context.Context) {
-	all, err := n.listBackups(ctx) // A partial listing only expires fewer backups.
+	all, err := n.listBackups(ctx) // A partial listing is safe, because it can only expire fewer backups.
 	now := n.Host.Now()
 	expired := n.Config.Backup.Expired(all, n.Erasures.store(), now, n.newerBackupOnLeader())
 	for _, b := range expired {
@@ -157,8 +157,8 @@ func (n *Node) applyRetention(ctx context.Context) {
 	}
 }
 
-// newerBackupOnLeader returns the time of the leader's last backup if it is in another node's folder
-// and newer than all of this node's. Otherwise it returns the zero time.
+// newerBackupOnLeader returns the time of the leader's last backup if it is stored on another node's disk
+// and is newer than all local backups. Otherwise it returns the zero time.
 func (n *Node) newerBackupOnLeader() time.Time {
 	status := n.Host.Status()
 	for _, peer := range status.Nodes {
@@ -175,9 +175,10 @@ func (n *Node) backupMetrics() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
 	}
 	return []prometheus.Collector{
-		gauge("kith_backup_last_success_timestamp_seconds", "Unix time at which the newest successful backup of any node began; 0 if there is none.",
+		gauge("kith_backup_last_success_timestamp_seconds", "Unix start time of the newest successful backup on any node, or 0 if there is none.",
 			func() float64 { return float64(max(0, n.lastBackup().Unix())) }),
-		gauge("kith_backup_overdue_seconds", "Time since a backup became due: by backup.schedule, or else a week after the last one.",
+		gauge("kith_backup_overdue_seconds", "Time since a backup became due. Without backup.schedule, a backup is due 1 "+
+			"week after the previous one.",
 			func() float64 { return n.backupOverdue().Seconds() }),
 	}
 }
@@ -186,7 +187,7 @@ func (n *Node) backupMetrics() []prometheus.Collector {
 func (n *Node) backupNotices() (all []monitor.Notice) {
 	now := n.Host.Now()
 	if at := n.backups.failedAt.Load(); at != nil && !n.lastBackup().After(*at) { // Another node may have succeeded since.
-		all = append(all, monitor.Notice{What: "The last backup has failed", Why: "The log says why.", Page: "log"})
+		all = append(all, monitor.Notice{What: "The last backup failed", Why: "See the log for details.", Page: "log"})
 	}
 	if n.backupOverdue() > backupGrace {
 		notice := monitor.Notice{What: "There is no backup", Why: "A scheduled backup is overdue. Check the log.", Page: "backups"}
@@ -200,14 +201,15 @@ func (n *Node) backupNotices() (all []monitor.Notice) {
 	}
 	for _, b := range *n.backups.listed.Load() {
 		if now.Sub(b.At)-retentionInterval > n.Config.Backup.MaxAge {
-			why := b.Name + " still contains data that was erased since. Once you have a newer backup, remove it with kith backup delete."
+			why := b.Name + " may contain data that has since been erased. Once you have a newer backup, remove the old one " +
+				"with kith backup delete."
 			return append(all, monitor.Notice{What: "A backup is older than backup.max_age", Why: why, Page: "backups"})
 		}
 	}
 	return all
 }
 
-// backupStatus returns the data of the console's page "Backups".
+// backupStatus returns the data for the console's Backups page.
 func (n *Node) backupStatus() console.BackupStatus {
 	ctx, cancel := n.untilDraining()
 	defer cancel()

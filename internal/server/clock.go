@@ -11,22 +11,22 @@ import (
 	"kith/storage/keyfile"
 )
 
-// clockWait is how long a node waits for time servers before it lets anybody in. A
-// machine that starts hears them some seconds after its network is there.
+// clockWait is how long a node waits for time synchronization before accepting connections. After boot,
+// NTP usually syncs a few seconds after the network comes up.
 const clockWait = 20 * time.Second
 
-// AwaitClock waits until it is known what time it is, or no longer.
+// AwaitClock waits up to clockWait for the system clock to become trustworthy.
 func (n *Node) AwaitClock() {
-	if !n.Host.ClockGuessed() || n.Host.Clustered() { // The leader has the time.
+	if !n.Host.ClockGuessed() || n.Host.Clustered() { // A cluster uses the leader's time.
 		return
 	}
-	n.Log.Warn("it is not known what time it is: the machine was off, and its clock is far from the last commit. Time servers are waited for", "most", clockWait)
+	n.Log.Warn("system clock is far from the last commit after a reboot; waiting for time synchronization", "timeout", clockWait)
 	for end := time.Now().Add(clockWait); n.Host.ClockGuessed() && time.Now().Before(end); {
 		time.Sleep(clockWait / 100)
 	}
 }
 
-// estimatedTime returns the time that other machines most likely have.
+// estimatedTime returns the best estimate of real time, for timestamps that other machines verify.
 func (n *Node) estimatedTime() time.Time {
 	if n.Host.ClockOffset() == 0 {
 		return time.Now()
@@ -39,8 +39,7 @@ func (n *Node) estimatedTime() time.Time {
 
 var opened = time.Now()
 
-// monotonicNow is the clock for connections and rate limits. It cannot be set, so a jump of the
-// machine's clock does not affect them.
+// monotonicNow is the clock for connections and rate limits. System clock jumps do not affect it.
 func monotonicNow() time.Time { return opened.Add(time.Since(opened)) }
 
 // monotonicVerifier verifies tokens and converts their expiry times to the clock of monotonicNow.
@@ -49,24 +48,24 @@ type monotonicVerifier struct {
 	now func() time.Time
 }
 
-// Verify implements the interface of the Cache.
+// Verify is like auth.Cache.Verify, but returns the lease's expiry on the monotonic clock.
 func (v monotonicVerifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	caller, lease, err := v.Cache.Verify(token)
 	lease.Expires = monotonicNow().Add(lease.Expires.Sub(v.now()))
 	return caller, lease, err
 }
 
-// restoredAt returns when the store was created or last restored, in Unix seconds. If that is not
-// known, it is now, which only makes some waits longer.
+// restoredAt returns when the store was created or last restored, in Unix seconds. If that is unknown, it
+// records and returns the current time, which at worst extends some waiting periods.
 func (n *Node) restoredAt() (at int64) {
 	path, incarnation := filepath.Join(n.Config.DataDir, datadir.RestoredFile), uint64(0)
-	text, _ := keyfile.Read(path) // Then it is not known.
+	text, _ := keyfile.Read(path) // An unreadable file means the time is unknown.
 	if _, err := fmt.Sscan(string(text), &incarnation, &at); err == nil && incarnation == n.DB.Incarnation() {
 		return at
 	}
 	at = time.Now().Unix()
 	if err := keyfile.Replace(path, fmt.Appendln(nil, n.DB.Incarnation(), at)); err != nil {
-		n.Log.Warn("the next start will count as a restore, which delays the deletion of accounts", "error", err)
+		n.Log.Warn("failed to save the restore time; the next start will be treated as a restore and delay account deletions", "error", err)
 	}
 	return at
 }

@@ -25,16 +25,14 @@ import (
 	"kith/storage/objects"
 )
 
-// This file has what the parts of a server do differently in a cluster.
-
-// Prepare lets an empty data folder join its cluster, or fetches the store for a node that is too far behind. It comes
-// before New, and waits for the other nodes until ctx ends.
+// Prepare joins the cluster if the data directory is empty, or downloads a copy of the store if the node
+// is too far behind. Call it before New. It waits for other nodes until ctx is done.
 func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	keepFilesPrivate()
 	return cluster.Prepare(ctx, cfg.Cluster, cfg.ClusterFolders(), log)
 }
 
-// newHost returns what runs the calls. It does nothing before it is opened.
+// newHost creates the cluster node that executes calls. It is inactive until Open is called.
 func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Node {
 	n.settingsHash = hashOfSettings(n.Config)
 	h := cluster.New(cluster.Config{
@@ -44,7 +42,7 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 			n.fileSync.requested.Add(1)
 			select {
 			case n.peerConnected <- struct{}{}:
-			default: // syncWithPeers has been told.
+			default: // A wakeup for syncWithPeers is already pending.
 			}
 		},
 		Fail: func(err error) { n.Failed <- err },
@@ -53,7 +51,8 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 	return h
 }
 
-// overdueFor is how old a timer must be to hold up a new leader. Then the whole cluster was down.
+// overdueFor is how late a timer must be for a new leader to run it before serving. Timers are this late
+// only after an outage of the whole cluster.
 const overdueFor = 10 * time.Second
 
 func (n *Node) lead(ctx context.Context, h *host.Host) {
@@ -61,7 +60,7 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 	n.catchUp(ctx, h, h.Now().Add(-overdueFor))
 }
 
-// yield drops the work that the next leader begins again.
+// yield abandons leader-only work when this node steps down. The next leader restarts it.
 func (n *Node) yield() {
 	n.Webhooks.Yield()
 	n.push.Yield()
@@ -75,7 +74,8 @@ func (n *Node) about(hub *session.Hub) cluster.NodeInfo {
 	}
 }
 
-// hashOfSettings covers what a Step or a token depends on, the buckets, the backup schedule, and whether the leader calls a webhook, a scanner or push services.
+// hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,
+// the S3 buckets, the backup schedule, and whether webhooks, scanners and push are configured.
 func hashOfSettings(cfg config.Config) string {
 	flat, hash := config.Flat(cfg), sha256.New()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
@@ -91,7 +91,8 @@ func hashOfSettings(cfg config.Config) string {
 	return fmt.Sprintf("%x", hash.Sum(nil)[:4])
 }
 
-// deriveKeys gives a tenant that is new to a cluster the same key on all nodes, whichever starts first.
+// deriveKeys derives each new tenant's key from the cluster secret, so that all nodes get the same key
+// regardless of start order.
 func (n *Node) deriveKeys() (err error) {
 	for name := range n.Config.Tenants {
 		if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
@@ -101,7 +102,7 @@ func (n *Node) deriveKeys() (err error) {
 	return err
 }
 
-// shareLinkKey lets a link to a file work on every node.
+// shareLinkKey installs the cluster-wide key for file links, so that a link works on every node.
 func (n *Node) shareLinkKey() error {
 	if key := n.Host.SharedKey("links to files"); key != nil {
 		return n.HTTP.SetLinkKey(key)
@@ -111,15 +112,15 @@ func (n *Node) shareLinkKey() error {
 
 // fileSyncState tracks whether this node has every file of its cluster.
 type fileSyncState struct {
-	requested, completed atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
-	at                   atomic.Uint64 // as cluster.NodeInfo.FilesAt
+	requested, completed atomic.Uint64 // sync generations; equal when no sync is pending
+	at                   atomic.Uint64 // see cluster.NodeInfo.FilesAt
 }
 
 func (s *fileSyncState) isComplete() bool {
 	return s.at.Load() > 0 && s.completed.Load() == s.requested.Load()
 }
 
-// begin returns what to call when a look has found or fetched all files.
+// begin starts a sync pass and returns a function to call once all files are present.
 func (s *fileSyncState) begin(requested, entry uint64) (hasAll func()) {
 	return func() {
 		s.at.Store(entry)
@@ -127,11 +128,12 @@ func (s *fileSyncState) begin(requested, entry uint64) (hasAll func()) {
 	}
 }
 
-// The rest after a look at all files is ten times as long as the look, within these bounds. Operators wait for the next one.
+// The pause after a file sync is 10 times the sync's duration, within these bounds. The maximum is low
+// because an operator may be waiting for the next sync.
 const minSyncPause, maxSyncPause = 500 * time.Millisecond, 10 * time.Second
 
-// syncWithPeers gets the files and the erasures that this node has missed, and deletes the files that others have deleted
-// meanwhile: whenever it meets another node, and every hour. It ends when the node stops.
+// syncWithPeers reconciles files and erasures with the other nodes, hourly and whenever a peer connects.
+// It fetches missing files and removes deleted ones. It runs until the node stops.
 func (n *Node) syncWithPeers() {
 	ctx, cancel := n.untilDraining()
 	defer cancel()
@@ -152,13 +154,14 @@ func (n *Node) syncWithPeers() {
 		}
 		if wait, err = cleanupInterval, errors.Join(n.Erasures.sendToPeers(), n.repairFiles(ctx, requested)); err != nil && ctx.Err() == nil {
 			wait = time.Minute
-			n.Log.Warn("this node may lack files, or have some that were deleted; that is tried again in a minute", "error", err)
+			n.Log.Warn("file sync with peers failed; retrying in 1 minute", "error", err)
 		}
 		n.sleep(min(max(minSyncPause, 10*time.Since(began)), maxSyncPause))
 	}
 }
 
-// repairFiles makes the folder of objects what the rows say. doubts are those from before the rows caught up.
+// repairFiles fetches missing objects and deletes orphaned ones. requested is the sync generation, which
+// the caller must read before catching up with the leader.
 func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 	hasAll := n.fileSync.begin(requested, n.Host.Applied())
 	if n.Config.Files.S3.Set() {
@@ -171,7 +174,7 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 			return ctx.Err()
 		}
 		switch got, err := n.repairObject(ctx, o); {
-		case errors.Is(err, objects.ErrNotFound): // It was deleted meanwhile, or `kith files check` reports it.
+		case errors.Is(err, objects.ErrNotFound): // The object was just deleted, or is lost and will be reported by `kith files check`.
 		case err != nil:
 			failed = err
 		case got:
@@ -184,19 +187,19 @@ func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
 	}
 	settled := time.Now()
 	if err == nil {
-		err = n.Host.CatchUp() // A node that is behind would take new objects for deleted ones.
+		err = n.Host.CatchUp() // A lagging node would mistake new objects for orphans.
 	}
 	if err != nil {
 		return err
 	}
 	checked, err := n.checkFiles(true, settled)
 	if fetched+checked.Deleted > 0 {
-		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
+		n.Log.Info("synced files with the cluster", "fetched", fetched, "deleted", checked.Deleted)
 	}
 	return errors.Join(failed, err, n.Files.DeleteStaleUploads(n.unfinishedUploads))
 }
 
-// repairObject gets an object from another node, if it is missing here or known to be damaged.
+// repairObject fetches an object from a peer if the local copy is missing or known to be corrupt.
 func (n *Node) repairObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
 	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
 	if !n.Files.IsCorrupt(name) || o.MatchesHash == nil {
@@ -205,7 +208,7 @@ func (n *Node) repairObject(ctx context.Context, o feature.Object) (fetched bool
 	if err := n.clusterFiles.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
 		return false, err
 	}
-	return true, n.Files.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // This ends the warning.
+	return true, n.Files.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // Rereading clears the corruption warning.
 }
 
 // Cluster implements httpapi.Admin.
@@ -213,7 +216,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	switch req.Do {
 	case httpapi.ClusterInvite:
 		if o.Config.Rehearsal {
-			return nil, entity.Errorf(entity.Conflict, "a rehearsal cannot be part of a cluster")
+			return nil, errRehearsalCannotCluster
 		}
 		invitation, err := o.Host.Invite(req.Listen)
 		if err == nil {
@@ -229,10 +232,10 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	case "":
 		return o.Host.StatusNow(), nil
 	default:
-		return nil, entity.Errorf(entity.Invalid, "do is one of invite, check, remove and lead")
+		return nil, entity.ErrFieldInvalid.With("do", "must be invite, check, remove or lead")
 	}
 	if err == nil {
-		_ = o.Host.CatchUp() // So that the status shows it. A node that has removed itself cannot.
+		_ = o.Host.CatchUp() // Include the change in the status. This fails if the node removed itself.
 	}
 	return o.Host.StatusNow(), err
 }
@@ -244,11 +247,12 @@ type localSubmitter struct{ *cluster.Node }
 // Submit implements invoke.Submitter.
 func (s localSubmitter) Submit(c *entity.Call, done func(entity.Result)) { s.SubmitLocal(c, done) }
 
-// Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
+// Recover turns a stopped node into a single-node cluster. It calls agree first, and changes nothing if
+// agree returns an error.
 func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {
 	keepFilesPrivate()
-	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // Opening would create one.
-		return fmt.Errorf("%s has no store; name the data folder of the node that is left", cfg.DataDir)
+	if is, _ := storage.IsStore(cfg.ClusterFolders().Store); !is { // OpenStore would create an empty store.
+		return fmt.Errorf("%s has no store; specify the surviving node's data directory", cfg.DataDir)
 	}
 	db, err := cfg.OpenStore(log)
 	if err != nil {

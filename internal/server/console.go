@@ -19,9 +19,9 @@ import (
 	"kith/web"
 )
 
-// openConsole is called when all metrics are registered.
+// openConsole creates the operator console. Call it after all metrics are registered.
 func (n *Node) openConsole(socket string) httpapi.Console {
-	machine, _ := os.Hostname() // It is only shown.
+	machine, _ := os.Hostname() // The name is only for display.
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
 		Server: console.Server{
@@ -33,16 +33,17 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	return httpapi.Console{Files: web.Console(), Handlers: n.Console.Handlers(), Now: monotonicNow}
 }
 
-// Notices returns what is wrong with the process and its configuration.
+// Notices returns the current health, backup, configuration and cluster problems.
 func (n *Node) Notices() (all []monitor.Notice) {
 	for _, check := range n.readinessChecks() {
 		if err := check.Ready(); err != nil {
-			all = append(all, monitor.Notice{What: "The check “" + check.Name + "” fails", Why: "It says: " + err.Error() + ".", Page: "log"})
+			all = append(all, monitor.Notice{What: "Health check “" + check.Name + "” is failing", Why: "Error: " + err.Error() + ".", Page: "log"})
 		}
 	}
 	all = append(all, n.backupNotices()...)
 	if n.ReloadFailed.Load() {
-		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "They had an error at the last SIGHUP. The log names them.", Page: "configuration"})
+		all = append(all, monitor.Notice{What: "Some changed settings are not in effect", Why: "The last reload (SIGHUP) failed to apply " +
+			"them. See the log for details.", Page: "configuration"})
 	}
 	if later := n.restartDue.Load(); later != nil && len(*later) > 0 {
 		all = append(all, monitor.Notice{What: "Some changed settings need a restart", Why: strings.Join(*later, ", "), Page: "configuration"})
@@ -54,17 +55,17 @@ func (n *Node) Notices() (all []monitor.Notice) {
 	return append(all, n.remains()...)
 }
 
-// urlPath finds what follows the host of an address. Some webhooks have their secret there.
+// urlPath matches a URL's path and query for redaction, because some webhook URLs embed a secret.
 var urlPath = regexp.MustCompile(`(://[^/?"]+)[/?].*"`)
 
-// settings returns the configuration that is in effect, and what waits for a restart.
+// settings returns each setting's current value, along with any change that requires a restart.
 func (n *Node) settings() (all []console.Setting) {
 	latest := *n.shown.Load()
 	var profiles []string
 	for name, t := range n.Config.Tenants {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)
 	}
-	plain, _ := config.Load(config.Flags{Set: profiles}, nil) // It has only profiles that the server has accepted.
+	plain, _ := config.Load(config.Flags{Set: profiles}, nil) // The profiles were already validated.
 	started, read, defaults := config.Flat(n.Config), config.Flat(latest), config.Flat(plain)
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(started)), maps.Keys(read))
 	slices.Sort(keys)

@@ -7,7 +7,7 @@ import (
 	"kith/internal/config"
 )
 
-// docsOf returns the documentation of a server with this configuration, or nil if it is turned off.
+// docsOf returns the documentation to serve for c, or nil if docs are disabled.
 func docsOf(c config.Config, registry *entity.Registry) httpapi.Docs {
 	if !c.Docs {
 		return nil

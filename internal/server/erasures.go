@@ -23,51 +23,51 @@ import (
 	"kith/storage"
 )
 
-// An erasureList keeps both copies of the list of erased people up to date. It answers the question with
-// which an erasure asks for its line, and passes on all others.
+// An erasureList keeps all copies of the erasure list up to date. As the host's ExternalResolver, it
+// handles RecordErasure asks and forwards all other asks to the tenant's backend.
 //
-// All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
-// asked again faster than they were answered.
+// Pending entries are written in batches. With one write per entry, hundreds of erasures on a slow disk
+// would retry faster than the writes complete.
 type erasureList struct {
 	webhooks      tenantBackend
-	data, backups string         // the folders with the copies
-	bucket        *backup.Bucket // has a third copy; may be nil
-	db            *storage.DB    // knows the names of tenants
+	data, backups string         // the directories that hold a copy
+	bucket        *backup.Bucket // holds a third copy; may be nil
+	db            *storage.DB    // for looking up tenant names
 	purger        *purger
-	toOthers      func([]datadir.Erasure) error // has the other nodes of a cluster take lines
+	toOthers      func([]datadir.Erasure) error // replicates entries to the other nodes
 	log           *slog.Logger
 
-	applied atomic.Bool // the start is over: all people in the list are erased
-	written sync.Map    // the lines that this process has made durable, for erasures that ask again
+	applied atomic.Bool // set once startup has reapplied all erasures
+	written sync.Map    // entries already made durable, to deduplicate retries
 
 	recheckBucket atomic.Bool       // the next write reads the bucket even if the list is unchanged
 	synced        []datadir.Erasure // the list after the last sync with the bucket; owned by writeAll
-	syncErr       error             // of that sync; likewise
+	syncErr       error             // the last sync's error; owned by writeAll
 
 	mu      sync.Mutex                // guards the fields below
-	lines   []datadir.Erasure         // for the next write
-	waiting []chan erasureWriteResult // for the next write
+	lines   []datadir.Erasure         // entries for the next write
+	waiting []chan erasureWriteResult // callers waiting for the next write
 	writing bool
-	failure error // of the last write
+	failure error // the last write's error
 }
 
 // tenantBackend forwards calls to the tenants' own servers.
 type tenantBackend interface {
 	host.ExternalResolver
-	Wants(entity.Tenant) bool // to hear of events
+	Wants(entity.Tenant) bool // reports whether the tenant subscribes to events
 }
 
-// Answer implements host.ExternalResolver. The erasure goes on only when its line is durable.
+// Answer implements host.ExternalResolver. An erasure continues only after its entry is durable.
 func (l *erasureList) Answer(q *entity.PendingAsk, done func()) {
 	req, ok := q.Req.(*pb.RecordErasureRequest)
 	if !ok {
 		l.webhooks.Answer(q, done)
 		return
 	}
-	go func() { // It ends when the line is written.
+	go func() { // Runs until the write finishes.
 		defer done()
 		if err := l.add(q.To.Tenant, req); err != nil {
-			q.Answer(nil, entity.Errorf(entity.Overloaded, "the list beside the backups cannot be written"))
+			q.Answer(nil, errErasureListWriteFailed)
 			return
 		}
 		q.Answer(&pb.RecordErasureResponse{Followed: l.webhooks.Wants(q.To.Tenant)}, nil)
@@ -81,10 +81,11 @@ func (l *erasureList) Warning() error {
 	if l.failure == nil {
 		return nil
 	}
-	return fmt.Errorf("%s cannot be updated, so erasures wait, and a restore could bring people back; the log says why, and kith backup tries again", datadir.ErasedFile)
+	return fmt.Errorf("%s cannot be updated, so erasures are paused and a restore could bring back erased users; check the "+
+		"log, then run kith backup to retry", datadir.ErasedFile)
 }
 
-// add adds a line durably.
+// add durably records an erasure and replicates it to the other nodes.
 func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 	tenant, err := l.tenant(t)
 	if err != nil {
@@ -104,7 +105,7 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 	return err
 }
 
-// addFromPeer adds the lines of another node.
+// addFromPeer merges entries received from another node.
 func (l *erasureList) addFromPeer(lines []datadir.Erasure) error {
 	before := l.merge(nil)
 	after := l.merge(lines)
@@ -114,7 +115,7 @@ func (l *erasureList) addFromPeer(lines []datadir.Erasure) error {
 	return cmp.Or(after.unread, after.unwritten)
 }
 
-// sendToPeers gives all lines to the other nodes, which may have been away.
+// sendToPeers sends the whole list to the other nodes, which may have missed entries while offline.
 func (l *erasureList) sendToPeers() error {
 	list := l.merge(nil)
 	if list.unread != nil || len(list.people) == 0 {
@@ -137,13 +138,14 @@ func (l *erasureList) tenant(number entity.Tenant) (string, error) {
 	return "", fmt.Errorf("tenant %d has no name", number)
 }
 
-// store returns what identifies the store and its backups. Several stores may share a folder for backups.
+// store returns the ID of this store and its backups. It distinguishes stores that share a backup
+// directory.
 func (l *erasureList) store() string {
 	secret := l.db.Secret()
 	return datadir.Fingerprint(secret[:])
 }
 
-// update returns when each copy has these lines, and all lines of the other.
+// update merges lines with all copies of the list and waits until the result is written.
 func (l *erasureList) update(lines ...datadir.Erasure) error {
 	done := l.merge(lines)
 	return cmp.Or(done.unread, done.unwritten)
@@ -151,17 +153,17 @@ func (l *erasureList) update(lines ...datadir.Erasure) error {
 
 // erasureWriteResult is the result of writing the erasure list.
 type erasureWriteResult struct {
-	people            []datadir.Erasure // all lines
+	people            []datadir.Erasure // the complete list
 	unread, unwritten error
 }
 
 func (l *erasureList) merge(lines []datadir.Erasure) erasureWriteResult {
-	done := make(chan erasureWriteResult, 1) // There is one result.
+	done := make(chan erasureWriteResult, 1) // Buffered so that writeAll never blocks.
 	l.mu.Lock()
 	l.lines, l.waiting = append(l.lines, lines...), append(l.waiting, done)
 	if !l.writing {
 		l.writing = true
-		go l.writeAll() // It ends when nobody waits.
+		go l.writeAll() // Runs until no callers are waiting.
 	}
 	l.mu.Unlock()
 	return <-done
@@ -183,7 +185,8 @@ func (l *erasureList) writeAll() {
 	}
 }
 
-// write reads the copies each time, because a disk may have been mounted or exchanged since.
+// write adds lines to every copy. It rereads the copies each time, because a disk may have been mounted or
+// replaced.
 func (l *erasureList) write(lines []datadir.Erasure) erasureWriteResult {
 	people, err := datadir.ReadErased(append(datadir.ErasureListsIn(l.data), filepath.Join(l.backups, datadir.ErasedFile))...)
 	if err != nil {
@@ -197,7 +200,7 @@ func (l *erasureList) write(lines []datadir.Erasure) erasureWriteResult {
 	people = l.syncBucket(people, starting)
 	if err = l.replace(people, starting); err == nil && l.syncErr != nil {
 		if err = l.report(l.syncErr); starting {
-			err = nil // The server must start while S3 is down.
+			err = nil // An S3 outage must not prevent startup.
 		}
 	}
 	return erasureWriteResult{people: people, unwritten: err}
@@ -206,8 +209,8 @@ func (l *erasureList) write(lines []datadir.Erasure) erasureWriteResult {
 // erasureSyncTimeout limits one sync of the list with the bucket.
 const erasureSyncTimeout = time.Minute
 
-// syncBucket merges the list with the bucket's copy, returns the result, and sets syncErr.
-// A starting server does not retry, because each attempt could delay it.
+// syncBucket merges the list with the bucket's copy, returns the result and sets syncErr. It does not
+// retry during startup, which each attempt could delay.
 func (l *erasureList) syncBucket(people []datadir.Erasure, starting bool) []datadir.Erasure {
 	needed := l.recheckBucket.Swap(false) || !slices.Equal(people, l.synced) || l.syncErr != nil && !starting
 	if l.bucket == nil || !needed {
@@ -221,25 +224,25 @@ func (l *erasureList) syncBucket(people []datadir.Erasure, starting bool) []data
 	return l.synced
 }
 
-// replace writes both copies.
+// replace overwrites the copies in the data and backup directories.
 func (l *erasureList) replace(people []datadir.Erasure, starting bool) error {
 	text := datadir.FormatErased(people)
 	if err := datadir.WriteErased(filepath.Join(l.data, datadir.ErasedFile), text); err != nil {
 		return l.report(err)
 	}
 	if starting && len(people) == 0 {
-		return nil // The folder for backups is created when it is needed.
+		return nil // Do not create the backup directory until it is needed.
 	}
 	if err := l.report(datadir.WriteErased(filepath.Join(l.backups, datadir.ErasedFile), text)); !starting {
 		return err
 	}
-	return nil // During a recovery backups are often read-only, and the server must start.
+	return nil // Start anyway: backups are often read-only during disaster recovery.
 }
 
-// report shows the result of a write to the operator, and returns it.
+// report logs a write's error, records it for Warning and returns it.
 func (l *erasureList) report(err error) error {
 	if err != nil {
-		l.log.Error("the list of erased people cannot be written", "error", err)
+		l.log.Error("failed to write the erasure list", "error", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -247,25 +250,26 @@ func (l *erasureList) report(err error) error {
 	return err
 }
 
-// reapplyErasures erases the people in the list whom the store still has, because it was restored or
-// copied from an earlier state. It returns when nothing of them is left. The store of a member of a cluster never is.
+// reapplyErasures erases listed users who still exist because the store was restored from an earlier
+// state, and waits until their data is gone. Cluster members skip this step, because their stores are
+// never rolled back.
 func (n *Node) reapplyErasures() error {
 	defer n.Erasures.applied.Store(true)
 	n.Erasures.recheckBucket.Store(true)
 	list := n.Erasures.merge(nil)
-	if list.unread != nil || n.Host.Clustered() { // That it cannot be written is reported, and a server starts on a full disk, too.
+	if list.unread != nil || n.Host.Clustered() { // Write errors are only logged, so that the server can start on a full disk.
 		return list.unread
 	}
 	store, begun := n.Erasures.store(), 0
 	for _, e := range list.people {
 		tenant, ok := n.Host.Tenant(e.Tenant)
 		if !ok || !e.AppliesTo(store) {
-			continue // Nobody can see them here.
+			continue // The user is not served by this server.
 		}
 		reply, err := n.CallAs(entity.Caller{Tenant: tenant, Number: e.User}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.At, ClaimedAt: e.ClaimedAt})
 		switch {
 		case err != nil && entity.Public(err).Code == entity.Damaged:
-			n.Log.Error("the store is damaged where an erased person was; if it is a restored one, their messages may be back", "tenant", e.Tenant, "user", e.User)
+			n.Log.Error("cannot reapply an erasure because the store is damaged; a restored store may expose the user's messages", "tenant", e.Tenant, "user", e.User)
 		case err != nil:
 			return fmt.Errorf("erase user %d of %s again: %w", e.User, e.Tenant, err)
 		case reply.(*pb.EraseAccountResponse).Begun:
@@ -278,27 +282,28 @@ func (n *Node) reapplyErasures() error {
 		}
 		return nil
 	}
-	n.Log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
+	n.Log.Info("reapplying erasures to the restored store before serving", "users", begun)
 	waitUntilIdle(n.Host.Leading().Settled, settleFor, n.Log)
 	return nil
 }
 
-// settleEvery is how often a starting server looks whether all is erased, and settleFor when it complains. 5 min:
-// hundreds of people take seconds, but the backup may have other work that was not finished.
+// settleEvery is how often startup polls for pending work, and settleFor is how long it waits before
+// logging an error. Erasing hundreds of users takes seconds, but a backup may contain other pending work.
 const (
 	settleEvery = 10 * time.Millisecond
 	settleFor   = 5 * time.Minute
 )
 
-// finishFor is how long a start waits for erasures that the last stop or a backup may have interrupted. It cannot tell them
-// from other work, which may be stuck.
+// finishFor limits how long startup waits for erasures interrupted by a shutdown or backup. It is short
+// because these cannot be distinguished from other pending work, which may be stuck.
 const finishFor = 3 * time.Second
 
-// waitUntilIdle waits until no work is left. To serve earlier could show what erased people wrote.
+// waitUntilIdle blocks until settled returns true, logging an error every waitTimeout. Serving any earlier
+// could expose erased users' messages.
 func waitUntilIdle(settled func() bool, waitTimeout time.Duration, log *slog.Logger) {
 	for since := time.Now(); !settled(); time.Sleep(settleEvery) {
 		if time.Since(since) >= waitTimeout {
-			log.Error("the server does not start until the work in the backup has ended; earlier lines of the log may say what fails")
+			log.Error("startup is blocked by pending work from the backup; check earlier log lines for errors")
 			since = time.Now()
 		}
 	}
@@ -315,7 +320,7 @@ func (n *Node) CallOn(to entity.Ref, who entity.Caller, method string, req entit
 }
 
 const (
-	// eraseEvery is how often the server looks whether a user is erased, and eraseFor how long.
+	// Erase polls for completion every eraseEvery, for at most eraseFor.
 	eraseEvery = 20 * time.Millisecond
 	eraseFor   = time.Minute
 )
@@ -329,7 +334,7 @@ func (o Operator) Erase(tenant, user string) (httpapi.EraseResult, error) {
 	if _, err := o.CallAs(who, "Accounts.Erase", &pb.EraseAccountRequest{}); err != nil {
 		return httpapi.EraseResult{}, err
 	}
-	o.Log.Info("a user is erased by the operator")
+	o.Log.Info("operator is erasing a user")
 	for began := time.Now(); time.Since(began) < eraseFor; time.Sleep(eraseEvery) {
 		reply, err := o.CallAs(who, "Accounts.ErasureStatus", &pb.ErasureStatusRequest{})
 		if err != nil {
@@ -339,5 +344,5 @@ func (o Operator) Erase(tenant, user string) (httpapi.EraseResult, error) {
 			return httpapi.EraseResult{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
 		}
 	}
-	return httpapi.EraseResult{}, entity.Errorf(entity.Unknown, "the user is signed out, and the server is still deleting their data; its log may say why it takes so long")
+	return httpapi.EraseResult{}, errErasureStillRunning
 }

@@ -30,25 +30,25 @@ func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allow
 		}
 		now, err := entity.Ask[*pb.GetExportResponse](v, &pb.GetExportRequest{})
 		if err == nil && now.Times == nil {
-			err = errors.New("the copy was stopped")
+			err = errors.New("the export was canceled")
 		}
 		return err
 	})
 }
 
-// beginExport tells a person's devices about a copy, or returns why there is none.
+// beginExport checks that the export is allowed and notifies the user's devices.
 func (n *Node) beginExport(who entity.Caller, req *pb.DownloadExportRequest) error {
 	_, err := n.CallAs(who, "Accounts.DownloadExport", req)
 	return err
 }
 
 const (
-	// busyPause and busyTries are how long an export waits if the server has too many queries. 30 s.
+	// If the server is overloaded, an export retries every busyPause, up to busyTries times (30 seconds).
 	busyPause = 250 * time.Millisecond
 	busyTries = 120
 )
 
-// writeExport writes the copy of everything about a person. It calls allowed for each page.
+// writeExport writes an archive of all of a user's data. It calls allowed before reading each page.
 func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
 	if !slices.Contains(export.Languages, language) {
 		language = export.Languages[0]
@@ -73,8 +73,8 @@ func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, all
 	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
 }
 
-// fetchForExport opens a file as a download does. It waits for a place among the transfers, but not for a store
-// that is down. allowed is called twice a second.
+// fetchForExport opens a file through the download path. It waits for a free transfer slot, but fails
+// immediately if file storage is down. allowed is rechecked twice per second.
 func (n *Node) fetchForExport(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *export.OpenFile, err error) {
 	err = n.retryTransient(func() error {
 		f, err := n.Files.Find(who, place, files.Original)
@@ -105,7 +105,7 @@ func (r exportFileReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// retryTransient calls try again while its error is one that passes.
+// retryTransient retries try, up to busyTries times, while passes reports that its error is transient.
 func (n *Node) retryTransient(try func() error, passes func(error) bool) (err error) {
 	for range busyTries {
 		if err := n.checkRunning(); err != nil {
@@ -132,7 +132,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 	if err := o.beginExport(who, &pb.DownloadExportRequest{Operator: true, Silent: req.Silent}); err != nil {
 		return who, err
 	}
-	o.Log.Warn("an operator exports everything about a user", "user", who.Ref().String(), "silent", req.Silent)
+	o.Log.Warn("operator is exporting a user's data", "user", who.Ref().String(), "silent", req.Silent)
 	return who, nil
 }
 
@@ -140,7 +140,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 func (o Operator) Export(to io.Writer, who entity.Caller, language string) error {
 	err := o.writeExport(to, who, language, func(*entity.View) error { return nil })
 	if err != nil {
-		o.Log.Warn("an operator's export has broken off", "user", who.Ref().String(), "error", err)
+		o.Log.Warn("operator export failed", "user", who.Ref().String(), "error", err)
 	}
 	return err
 }

@@ -15,21 +15,20 @@ import (
 	"kith/storage/objects"
 )
 
-// spareFiles is the number of file descriptors that are not counted one by one: for logs of
-// the store, files that it is writing, listeners, and Go itself.
+// spareFiles is the allowance of file descriptors for everything not counted explicitly: the store's WAL
+// and new files, listeners and the Go runtime.
 const spareFiles = 500
 
-// MaxConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
+// MaxConnections returns the highest max_connections that this process's open file limit allows.
 func MaxConnections(c config.Config) (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, fmt.Errorf("read the limit of open files: %w", err)
+		return 0, fmt.Errorf("read the open file limit: %w", err)
 	}
 	return min(int(min(limit.Cur, 1<<30))-otherDescriptors(c), config.ConnectionsCeiling), nil
 }
 
-// otherDescriptors returns how many file descriptors everything except the sockets may need, so
-// that connections of clients can never use these.
+// otherDescriptors returns the number of file descriptors to reserve for everything except client sockets.
 func otherDescriptors(c config.Config) (n int) {
 	for name, t := range c.Tenants {
 		n += c.TranslationConfig(name).Connections()
@@ -40,7 +39,7 @@ func otherDescriptors(c config.Config) (n int) {
 	for _, a := range c.Assistants {
 		n += a.Connections()
 	}
-	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that founds one while it runs has the spare ones.
+	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that becomes a cluster while running relies on spareFiles.
 		n += cluster.Descriptors
 	}
 	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles

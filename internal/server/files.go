@@ -26,24 +26,24 @@ import (
 	"kith/storage/objects"
 )
 
-// openFiles creates the part that moves the bytes of files.
+// openFiles creates the file service, which handles uploads and downloads.
 func (n *Node) openFiles(registry *entity.Registry) error {
 	if err := cmp.Or(n.Config.RequireNoStrayObjects(), n.requireFilesDisk(registry)); err != nil {
-		return fmt.Errorf("the store of files: %w", err)
+		return fmt.Errorf("file storage: %w", err)
 	}
 	store, err := n.Config.Objects()
 	if err == nil {
 		err = n.requireBucket(registry, store)
 	}
 	if err != nil {
-		return fmt.Errorf("the store of files: %w", err)
+		return fmt.Errorf("file storage: %w", err)
 	}
 	uploads := filepath.Join(n.Config.FilesDir(), datadir.Uploads)
 	if n.borrowsFiles() {
 		store, uploads = readOnlyStore{store}, filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
 	}
 	if n.clusterFiles, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
-		return fmt.Errorf("the store of files: %w", err)
+		return fmt.Errorf("file storage: %w", err)
 	}
 	if !n.Config.Files.S3.Set() {
 		store = n.clusterFiles
@@ -56,32 +56,34 @@ func (n *Node) openFiles(registry *entity.Registry) error {
 	}
 	n.Files, err = files.New(files.Deps{
 		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
-		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
+		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
 		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 	})
 	return err
 }
 
-// requireFilesDisk returns an error if the folder for objects is new although the store has had some. Otherwise each
-// deletion would succeed and leave the bytes on a disk that is not mounted, and that disk would later hide new uploads.
-// A member of a cluster fetches what it lacks, and deletes what comes back.
+// requireFilesDisk returns an error if the objects directory looks new but the store has recorded files,
+// which suggests an unmounted disk. Deletions would then appear to succeed without removing anything, and
+// mounting the disk later would hide new uploads. Cluster members are exempt because they reconcile their
+// files with their peers.
 func (n *Node) requireFilesDisk(registry *entity.Registry) error {
 	dir := filepath.Join(n.Config.FilesDir(), datadir.Objects)
-	all, missing := os.ReadDir(dir) // The folders of tenants are never removed.
+	all, missing := os.ReadDir(dir) // Tenant directories are never removed.
 	if n.Config.Files.S3.Set() || n.Config.ClusterFolders().IsMember() || slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return nil
 	}
-	if has, ever := n.stored(registry); !has && (!ever || !errors.Is(missing, fs.ErrNotExist)) { // A restore without objects leaves it empty.
+	if has, ever := n.stored(registry); !has && (!ever || !errors.Is(missing, fs.ErrNotExist)) { // A restore without objects leaves an empty directory.
 		return nil
 	}
-	return fmt.Errorf("%s is missing or empty, but people have stored files: mount its disk, or correct files.dir or files.s3. "+
-		"If they are lost for good, create the folder %s", dir, filepath.Join(dir, "0"))
+	return fmt.Errorf("%s is missing or empty, but users have uploaded files: mount its disk, or correct files.dir or "+
+		"files.s3. If the files are permanently lost, create the directory %s", dir, filepath.Join(dir, "0"))
 }
 
-// bucketTimeout is how long a start waits for S3 to say whether it has objects. Messages do not need it.
+// bucketTimeout limits the S3 check at startup. It is short because messaging works without S3.
 const bucketTimeout = 3 * time.Second
 
-// requireBucket is requireFilesDisk for a wrong bucket or prefix. A bucket that does not answer passes.
+// requireBucket is the S3 counterpart of requireFilesDisk: it detects a wrong bucket or prefix. An
+// unreachable bucket is not an error.
 func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) error {
 	if !n.Config.Files.S3.Set() {
 		return nil
@@ -95,15 +97,15 @@ func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) err
 	if unanswered := store.List(ctx, func(string, int64, time.Time) bool { empty = false; return false }) != nil; unanswered || !empty {
 		return nil
 	}
-	return fmt.Errorf("the bucket has no objects below its prefix, but people have stored files: correct files.s3. "+
-		"If they are lost for good, put any file there with the name %s", files.Name(0, strings.Repeat("0", 32)))
+	return fmt.Errorf("the bucket has no objects under its prefix, but users have uploaded files: correct files.s3. If the "+
+		"files are permanently lost, upload any file with the name %s", files.Name(0, strings.Repeat("0", 32)))
 }
 
-// stored reports whether the blob indexes have objects, and whether they have ever had one.
+// stored reports whether the blob indexes contain any objects now, and whether they ever did.
 func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	rows := n.DB.Snapshot()
 	defer rows.Close()                     //nolint:errcheck // A view that was only read has no error.
-	tenants, _ := entity.ReadTenants(rows) // Damage is reported by whoever needs these rows, here and below.
+	tenants, _ := entity.ReadTenants(rows) // Ignore read errors in this function; normal use of these rows reports damage.
 	for name, t := range n.Config.Tenants {
 		bytes, _ := feature.StoredBytes(registry, rows, tenants[name], &t.Policy)
 		once, _ := feature.EverStored(registry, rows, tenants[name], &t.Policy)
@@ -112,20 +114,20 @@ func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	return has, ever
 }
 
-// cleanupInterval is how often deletions are tried that the consumer has given up, or has not come to yet.
+// cleanupInterval is how often to retry file deletions that the journal consumer has not completed.
 const cleanupInterval = time.Hour
 
-// cleanUpFiles deletes the bytes that no consumer will, until the node is stopped.
+// cleanUpFiles deletes stale uploads once, then retries pending file deletions until the node stops.
 func (n *Node) cleanUpFiles() {
-	if !n.Host.Clustered() { // Otherwise syncWithPeers does it, when the rows are up to date.
+	if !n.Host.Clustered() { // In a cluster, syncWithPeers does this after catching up.
 		if err := n.Files.DeleteStaleUploads(n.unfinishedUploads); err != nil && n.checkRunning() == nil {
-			n.Log.Warn("uploads that are not needed any more cannot be deleted", "error", err)
+			n.Log.Warn("failed to delete stale uploads", "error", err)
 		}
 	}
 	for !n.borrowsFiles() && n.checkRunning() == nil {
 		for name := range n.Config.Tenants {
 			if err := n.deleteDiscarded(name); err != nil && n.checkRunning() == nil {
-				n.Log.Warn("the bytes of some deleted files are still there; that is tried again each hour", "tenant", name, "error", err)
+				n.Log.Warn("failed to remove deleted files from storage; retrying in 1 hour", "tenant", name, "error", err)
 			}
 		}
 		n.sleep(cleanupInterval)
@@ -142,9 +144,10 @@ func (n *Node) unfinishedUploads(keep func(name string)) error {
 	}), rows.Close())
 }
 
-// deleteDiscarded goes on until the blob indexes of a tenant have nothing to delete, or to the end of a round in which something has failed.
+// deleteDiscarded processes a tenant's pending file deletions in batches. It stops when none are left, or
+// after a batch with an error.
 func (n *Node) deleteDiscarded(tenant string) error {
-	t, _ := n.Host.Tenant(tenant) // All tenants got one at the start.
+	t, _ := n.Host.Tenant(tenant) // Every configured tenant is registered at startup.
 	for n.Host.Leading() != nil {
 		rows := n.DB.Snapshot()
 		all, err := feature.PendingDeletions(n.Host.Registry, rows, t, n.Host.Policy(t))
@@ -162,7 +165,8 @@ func (n *Node) deleteDiscarded(tenant string) error {
 	return nil
 }
 
-// A backend runs the calls of clients, and shows the file service the uploads that they begin without it.
+// A backend executes client calls. It also reports BeginFileRequest results to the file service, which
+// those calls bypass.
 type backend struct {
 	*cluster.Node
 	submit      func(*entity.Call, func(entity.Result))
@@ -186,10 +190,10 @@ func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 	})
 }
 
-// scannerLink returns the address at which a scanner can fetch a file.
+// scannerLink returns the URL from which a scanner can download a file.
 func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 	select {
-	case <-n.Socket.Started(): // The port may be known only then.
+	case <-n.Socket.Started(): // The port may be unknown until the listener starts.
 	case <-n.Draining:
 		return ""
 	}
@@ -204,14 +208,14 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 // CheckFiles implements httpapi.Admin.
 func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, error) {
 	if !o.checking.TryLock() {
-		return files.CheckResult{}, entity.Errorf(entity.Conflict, "another check of the files is not finished yet")
+		return files.CheckResult{}, errFilesCheckInProgress
 	}
 	defer o.checking.Unlock()
 	if err := o.Host.CatchUp(); err != nil {
 		return files.CheckResult{}, err
 	}
 	done, err := o.checkFiles(req.Delete, time.Time{})
-	if err == nil && req.Read { // That can take hours, so it holds no snapshot, which would keep deleted rows.
+	if err == nil && req.Read { // This can take hours, so avoid a snapshot, which would pin deleted rows.
 		err = feature.Objects(o.Host.Registry, o.DB, func(object feature.Object) error {
 			if object.Bytes == 0 {
 				return nil
@@ -222,7 +226,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, 
 	if done.Missing.Objects > 0 && o.Host.Clustered() {
 		o.clusterFiles.Repair()
 	}
-	o.Log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
+	o.Log.Info("file check finished", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
 		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
 	return done, err
 }
@@ -234,24 +238,25 @@ func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckRes
 	}, deleteUnnamed, settled)
 }
 
-// namedObjects calls yield with each object that rows name, as files.ObjectLister does.
+// namedObjects calls yield for each object that rows reference. See files.ObjectLister.
 func (n *Node) namedObjects(rows entity.Reader, yield func(name string, bytes int64) error) error {
 	return feature.Objects(n.Host.Registry, rows, func(o feature.Object) error {
 		return yield(files.Name(o.Tenant, o.Name), int64(o.Bytes))
 	})
 }
 
-// storedFiles returns the metric for the size of all files. It reads sixteen rows for each tenant.
+// storedFiles returns the gauge for the total size of uploaded files. Each scrape reads 16 rows per
+// tenant.
 func (n *Node) storedFiles() prometheus.Collector {
 	tenants := slices.Collect(maps.Keys(n.Config.Tenants))
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Size of all files with their thumbnails; equal ones count once."}, func() (sum float64) {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication."}, func() (sum float64) {
 		rows := n.DB.Snapshot()
 		defer rows.Close() //nolint:errcheck // A view that was only read has no error.
 		for _, name := range tenants {
 			t, _ := n.Host.Tenant(name)
 			bytes, err := feature.StoredBytes(n.Host.Registry, rows, t, n.Host.Policy(t))
 			if err != nil {
-				return math.NaN() // The damage has its own metric.
+				return math.NaN() // A separate metric reports store damage.
 			}
 			sum += float64(bytes)
 		}

@@ -9,7 +9,7 @@ import (
 	"kith/internal/monitor"
 )
 
-// FilesCheck is the check that warns while the store of files fails.
+// FilesCheck is the name of the readiness check that warns about file storage failures.
 const FilesCheck = "files"
 
 // readinessChecks returns the checks of /readyz.
@@ -19,7 +19,7 @@ func (n *Node) readinessChecks() []httpapi.Check {
 		{Name: "cluster", Ready: n.Host.Ready},
 		{Name: "disk", Ready: func() error {
 			if n.DB.Low() {
-				return errors.New("the disk is nearly full: writes are refused")
+				return errors.New("the disk is nearly full, so writes are rejected")
 			}
 			return nil
 		}},
@@ -28,7 +28,7 @@ func (n *Node) readinessChecks() []httpapi.Check {
 			if n.Host.ClockOffset() == 0 {
 				return nil
 			}
-			return errors.New("the machine's clock has jumped and is not used: see `kith clock`, and correct or accept it")
+			return errors.New("the system clock jumped and is being ignored; run `kith clock`, then correct or accept it")
 		}},
 		{Name: "tenants", Warns: true, Ready: n.missingTenants},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
@@ -43,24 +43,24 @@ func (n *Node) readinessChecks() []httpapi.Check {
 // damage returns an error if the store is known to be damaged.
 func (n *Node) damage() error {
 	if bad := n.DB.Damaged(); len(bad) > 0 {
-		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify, which says what is lost and what to do", strings.Join(bad, ", "))
+		return fmt.Errorf("parts of %s are damaged and cannot be read; stop the server and run kith verify for details and recovery steps", strings.Join(bad, ", "))
 	}
 	return nil
 }
 
-const personalWhy = "A bare user id can outlast an erasure, for example in the blocks of others. Give people random ids."
+const personalWhy = "A user ID can remain after erasure, for example in other users' block lists. Use random IDs instead."
 
-// personalIDs warns once of a tenant whose user ids are mail addresses or phone numbers.
+// personalIDs warns, once per tenant, that user IDs look like email addresses or phone numbers.
 func (n *Node) personalIDs(tenant string) {
 	if _, said := n.personal.LoadOrStore(tenant, true); !said {
-		n.Log.Warn("user ids look like mail addresses or phone numbers. "+personalWhy, "tenant", tenant)
+		n.Log.Warn("user IDs look like email addresses or phone numbers. "+personalWhy, "tenant", tenant)
 	}
 }
 
 func (n *Node) remains() (all []monitor.Notice) {
 	for _, tenant := range n.Console.Server.Tenants {
 		if _, personal := n.personal.Load(tenant); personal {
-			all = append(all, monitor.Notice{What: "User ids of " + tenant + " look like mail addresses or phone numbers", Why: personalWhy})
+			all = append(all, monitor.Notice{What: "User IDs in " + tenant + " look like email addresses or phone numbers", Why: personalWhy})
 		}
 	}
 	return all

@@ -11,9 +11,9 @@ import (
 	"kith/gateway/socket"
 )
 
-// reserveLocalhost keeps other users of the machine from listening at [::1] with the port at which people
-// sign in. Browsers try that address first for "localhost", and would send the cookie there. The socket
-// does not listen, so they go on to 127.0.0.1.
+// reserveLocalhost binds the HTTP port on [::1] so that other local users cannot take it. Browsers try
+// [::1] first for "localhost" and would send the sign-in cookie there. The socket never listens, so
+// browsers fall back to 127.0.0.1.
 func (n *Node) reserveLocalhost() error {
 	at, err := netip.ParseAddrPort(n.Socket.Addr(socket.HTTP).String())
 	if err != nil || at.Addr().String() != "127.0.0.1" || !slices.ContainsFunc(slices.Collect(maps.Keys(n.Config.Tenants)), n.Config.HasAccounts) {
@@ -26,9 +26,10 @@ func (n *Node) reserveLocalhost() error {
 	syscall.CloseOnExec(fd)
 	err = syscall.Bind(fd, &syscall.SockaddrInet6{Port: int(at.Port()), Addr: netip.IPv6Loopback().As16()})
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return errors.Join(fmt.Errorf("another program uses [::1]:%d, and would get what browsers send to localhost; stop it, or choose another port", at.Port()), syscall.Close(fd))
+		return errors.Join(fmt.Errorf("another program uses [::1]:%d and would receive browser requests to localhost; stop "+
+			"it or choose another port", at.Port()), syscall.Close(fd))
 	}
-	n.background.Go(func() { // It ends when the node is stopped.
+	n.background.Go(func() { // Hold the port until the node stops.
 		<-n.Draining
 		_ = syscall.Close(fd) // Nothing was written.
 	})

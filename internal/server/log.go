@@ -8,10 +8,10 @@ import (
 	"kith/internal/monitor"
 )
 
-// logLevel is the least that this process logs. SIGHUP may change it.
+// logLevel is the process-wide minimum log level. A reload can change it.
 var logLevel slog.LevelVar
 
-// NewLog returns the logger that the configuration asks for, on standard error.
+// NewLog returns a logger that writes to standard error with the configured level and format.
 func NewLog(c config.Log) *slog.Logger {
 	logLevel.Set(c.Level)
 	options := &slog.HandlerOptions{Level: &logLevel}
@@ -21,7 +21,7 @@ func NewLog(c config.Log) *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, options))
 }
 
-// withRecentLog returns a logger whose latest lines are also kept for the console.
+// withRecentLog wraps log so that recent lines are also retained for the console.
 func withRecentLog(log *slog.Logger) (*slog.Logger, *monitor.Log) {
 	kept := &monitor.Log{}
 	options := &slog.HandlerOptions{Level: &logLevel, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {

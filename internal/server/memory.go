@@ -9,13 +9,12 @@ import (
 	"kith/internal/config"
 )
 
-// gcPercent is how much garbage may accumulate, in percent of the live heap. A message
-// creates 2.5 KB of garbage and the live heap is small, so with Go's default of 100 the
-// garbage collector takes a sixth of a busy server's CPU. 18 → 15 µs per message, kith
-// load direct --spawn; 400 is not better.
+// gcPercent is the default for GOGC. Each message creates 2.5 KB of garbage and the live heap is small, so
+// at Go's default of 100, GC uses a sixth of a busy server's CPU. Using 200 cuts CPU time from 18 to 15 µs
+// per message (kith load direct --spawn); 400 is no better.
 const gcPercent = 200
 
-// TuneMemory configures the garbage collector, unless Go's environment variables do.
+// TuneMemory sets the GC target and memory limit, unless GOGC or GOMEMLIMIT overrides them.
 func TuneMemory(getenv func(string) string, root fs.FS) {
 	if getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
@@ -26,16 +25,14 @@ func TuneMemory(getenv func(string) string, root fs.FS) {
 }
 
 const (
-	// idleCheckInterval is the time between two checks whether the server is idle, and idleTicks the
-	// necessary number of positive ones in a row. After 5 s, entities that were loaded for a
-	// moment are unloaded again.
+	// The server is considered idle after idleTicks consecutive quiet checks, idleCheckInterval apart.
+	// Those 5 seconds allow short-lived entities to be unloaded first.
 	idleCheckInterval = 2500 * time.Millisecond
 	idleTicks         = 2
-	// idleBytes is the most that an idle server allocates between two checks. 5 MiB: a look at the metrics,
-	// which takes half of it, and the pings of 10,000 silent clients.
+	// idleBytes is the most that an idle server allocates between checks. It allows for one metrics scrape
+	// (about half) plus the pings of 10,000 idle clients.
 	idleBytes = 5 << 20
-	// busyBytes is how much must have been allocated since the last collection to make another
-	// one useful: 16 MiB.
+	// busyBytes is the minimum allocation since the last forced collection that justifies another.
 	busyBytes = 16 << 20
 )
 
@@ -45,10 +42,10 @@ const (
 // 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
 type memoryReleaser struct {
 	allocated, collected uint64 // total allocated bytes at the last check and at the last collection
-	ticks                int    // number of checks in a row at which the server was idle
+	ticks                int    // consecutive idle checks
 }
 
-// observe takes the total of allocated bytes, and reports whether it is time to collect.
+// observe records the cumulative allocated bytes and reports whether to force a collection.
 func (r *memoryReleaser) observe(allocated uint64) bool {
 	if allocated-r.allocated > idleBytes {
 		r.ticks = 0
@@ -63,7 +60,8 @@ func (r *memoryReleaser) observe(allocated uint64) bool {
 	return true
 }
 
-// ReleaseIdleMemory returns unused memory to the system, until the node begins to stop.
+// ReleaseIdleMemory returns unused memory to the OS whenever the node becomes idle. It blocks until
+// shutdown starts.
 func (n *Node) ReleaseIdleMemory() {
 	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()

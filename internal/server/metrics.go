@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// briefRegisterer returns where metrics are registered that /metrics?brief has too.
+// briefRegisterer returns a Registerer for metrics that appear in both /metrics and /metrics?brief.
 func (n *Node) briefRegisterer() prometheus.Registerer {
 	return teeRegisterer{n.Metrics, n.briefMetrics}
 }

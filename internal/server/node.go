@@ -54,48 +54,49 @@ import (
 // Version is set by the linker in releases.
 var Version = "dev"
 
-// Features are the features of the server. Main adds to them before anything reads them.
+// Features lists the server's features. cli.Main appends custom features before first use.
 var Features = feature.All
 
-// Registry returns that of Features. It is built once, so they must be set before.
+// Registry returns the entity registry for Features. It is built once, so set Features before the first
+// call.
 var Registry = sync.OnceValues(func() (*entity.Registry, error) {
 	registry, err := entity.New(Features...)
 	if err != nil {
-		return nil, fmt.Errorf("the features contradict each other: %w", err)
+		return nil, fmt.Errorf("register features: %w", err)
 	}
 	return registry, nil
 })
 
-// A Node is a server with all of its parts. Its fields are set by New and Start, and only read afterwards.
+// A Node is a complete Kith server. New and Start set its fields, and callers must not modify them.
 type Node struct {
-	Config       config.Config // as it was at the start
+	Config       config.Config // the configuration at startup
 	Log          *slog.Logger
 	Metrics      *prometheus.Registry
-	briefMetrics *prometheus.Registry // those of the process, the sockets, the host and the store
+	briefMetrics *prometheus.Registry // process, socket, host and store metrics only
 
-	// What is stored, and who runs the entities.
+	// Storage and the entity host.
 	DB    *storage.DB
-	Index *storage.Scratch // nil: search is off
+	Index *storage.Scratch // nil if search is disabled
 	Files *files.Service
 	Host  *cluster.Node
 
-	storedTenants []string // the tenants that were configured or had data at the start
+	storedTenants []string // tenants that were configured or had data at startup
 
-	// What clients talk to.
+	// Client-facing services.
 	Socket       *socket.Server
 	HTTP         *httpapi.Server
 	SignIn       *signin.Service
 	translations *translate.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
-	requests     *ratelimit.Requests // the budgets of users, over HTTP and WebSocket together
+	requests     *ratelimit.Requests // per-user rate limits, shared by HTTP and WebSocket
 
-	// Those who follow the journal.
+	// Journal consumers.
 	Webhooks   *webhooks.Worker
 	push       *push.Worker
 	assistants *assistants.Worker
 
-	// What the operator talks to, and what it does for them.
+	// Operator listeners and maintenance tasks.
 	InternalPort   net.Listener
 	OperatorSocket net.Listener
 	internal       *httpapi.InternalServer
@@ -103,37 +104,38 @@ type Node struct {
 	recentLog      *monitor.Log
 	BackupDir      string
 	backups        backupState
-	checking       sync.Mutex // held while the files are checked
+	checking       sync.Mutex // held during a file check
 	Erasures       *erasureList
 	purger         *purger
-	personal       sync.Map // has the names of the tenants whose user ids say who people are
+	personal       sync.Map // set of tenants whose user IDs look like personal data
 
-	// For a cluster.
+	// Cluster state.
 	clusterFiles  *cluster.Files
 	fileSync      fileSyncState
-	peerConnected chan struct{} // it may have missed something; for syncWithPeers
+	peerConnected chan struct{} // wakes syncWithPeers
 	settingsHash  string
 	tail          func(leaderTailRequest) (httpapi.TailResult, error)
 
-	Draining   chan struct{}  // closed when the node begins to stop
-	Failed     chan error     // errors that end the node
-	background sync.WaitGroup // goroutines that end with Draining
+	Draining   chan struct{}  // closed when shutdown starts
+	Failed     chan error     // receives fatal errors
+	background sync.WaitGroup // goroutines that exit when Draining is closed
 
 	// Reloads.
 	Reread        func() (config.Config, error) // reads the configuration again; may be set before Start
 	reloadSignals reloadSignals
-	latest        config.Config       // as it was read last; only used by reloads
-	keyFiles      map[string]string   // the last KeyFileStates; likewise
-	pause         func(time.Duration) // linger, except in tests
+	latest        config.Config       // the last configuration read; used only by Reload
+	keyFiles      map[string]string   // the last KeyFileStates; used only by Reload
+	pause         func(time.Duration) // n.sleep, except in tests
 	effective     effectiveConfig
 
-	// What the console says about the last reload.
+	// The result of the last reload, for the console.
 	shown        atomic.Pointer[config.Config]
 	restartDue   atomic.Pointer[[]string]
 	ReloadFailed atomic.Bool
 }
 
-// New opens the store and creates all parts. Nothing listens yet.
+// New opens the store and creates all components. Call Start to begin listening. If clockRight is set, the
+// system clock is trusted even if it is far from the last commit.
 func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
 	keepFilesPrivate()
 	log, logged := withRecentLog(log)
@@ -143,8 +145,8 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, effective: effectiveConfig{cfg: cfg},
 	}
 	n.pause = n.sleep
-	n.reloadSignals.listen()       // First, because until then the signal would end the process.
-	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
+	n.reloadSignals.listen()       // Do this early, because an unhandled SIGHUP terminates the process.
+	signal.Ignore(syscall.SIGPIPE) // Keep running if the log's reader exits.
 	n.briefRegisterer().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.MachineCollector())
 	registry, err := Registry()
 	if err != nil {
@@ -166,8 +168,8 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 		return nil, err
 	}
 	n.requests = ratelimit.NewRequests()
-	// The hub comes before the host, which publishes events as soon as it runs: it delivers
-	// tells that were not delivered before the last stop.
+	// Create the hub before the host. The host can publish events as soon as it opens, because it delivers
+	// tells left over from the last shutdown.
 	hub, err := session.NewHub(session.Config{
 		Registry: registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
 		Requests: n.requests, AuthTimeout: cfg.AuthTimeout(), Now: monotonicNow,
@@ -187,10 +189,10 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 	return n.openHost(hub, tenants, clockRight)
 }
 
-// keepFilesPrivate lets only the user who runs the node read its files, from their creation on.
+// keepFilesPrivate sets the umask so that new files are accessible only to their owner.
 func keepFilesPrivate() { syscall.Umask(0o077) }
 
-// openHost begins to run calls, and creates the parts that make them.
+// openHost starts the entity host and creates the components that submit calls to it.
 func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clockRight bool) (*Node, error) {
 	registry := n.Host.Registry
 	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
@@ -207,7 +209,7 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clo
 	if err != nil {
 		return nil, err
 	}
-	deliver := n.Webhooks.Defer() // Events that wait may be of people who are erased again.
+	deliver := n.Webhooks.Defer() // Pending events may belong to users who are about to be erased again.
 	if err = n.deriveKeys(); err == nil {
 		err = n.wire(registry, hub)
 	}
@@ -226,7 +228,8 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clo
 	return n, nil
 }
 
-// resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
+// resume runs overdue timers, then starts the deliveries that were deferred during startup. Call it after
+// reapplyErasures, so that no erased or expired data is delivered.
 func (n *Node) resume(deliver func()) error {
 	n.dropUnfinishedAtStart()
 	n.Files.Serve(n.Host, n.scannerLink)
@@ -241,7 +244,7 @@ func (n *Node) resume(deliver func()) error {
 	return cmp.Or(n.Host.Begin(), n.shareLinkKey())
 }
 
-// catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
+// catchUpFor limits the wait for overdue timers to a third of systemd's default start timeout.
 const catchUpFor = 30 * time.Second
 
 // catchUp runs the timers that became due while the server was down, and their tells. Otherwise the
@@ -253,7 +256,7 @@ func (n *Node) catchUp(ctx context.Context, h *host.Host, at time.Time) {
 	}
 	for ctx.Err() == nil && (h.FireOverdue(at) || !h.Settled()) {
 		if time.Since(since) >= catchUpFor {
-			n.Log.Warn("the server starts before all overdue timers have run; messages that have expired may be readable until then")
+			n.Log.Warn("serving before all overdue timers have run; expired messages may be temporarily readable")
 			return
 		}
 		time.Sleep(settleEvery)
@@ -261,28 +264,28 @@ func (n *Node) catchUp(ctx context.Context, h *host.Host, at time.Time) {
 }
 
 func (n *Node) fatal(err error) {
-	n.Log.Error("the store has failed; the server stops", "error", err)
+	n.Log.Error("storage failure; exiting", "error", err)
 	os.Exit(storage.ExitFault)
 }
 
-// wire creates everything that clients and operators connect to.
+// wire creates the servers that clients and operators connect to.
 func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	var err error
 	if n.Verifier, err = n.verifier(); err != nil {
 		return err
 	}
-	// Clients use the same token many times, over HTTP and WebSocket.
+	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
 	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
 	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Files}, monotonicVerifier{tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
-		return fmt.Errorf("the trusted proxies: %w", err)
+		return fmt.Errorf("trusted_proxies: %w", err)
 	}
 	n.certs, err = certs.New(n.Config.TLS, certs.Deps{
 		Dir: filepath.Join(n.Config.DataDir, datadir.Certificates), Addr: n.Config.Listen.WS, Now: n.Host.Now, Log: n.Log, Metrics: n.Metrics,
 	})
 	if err != nil {
-		return fmt.Errorf("the certificates: %w", err)
+		return fmt.Errorf("load certificates: %w", err)
 	}
 	n.Socket, err = socket.New(socket.Config{
 		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
@@ -292,7 +295,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 		Now: monotonicNow, Log: n.Log, Metrics: n.briefRegisterer(),
 	})
 	if err != nil {
-		return fmt.Errorf("the listener for sockets: %w", err)
+		return fmt.Errorf("socket listener: %w", err)
 	}
 	limits := n.Config.HTTP
 	limits.Origins, limits.Proxies = n.Config.Origins, proxies
@@ -311,7 +314,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 		AI: &aiapi.API{Worker: n.assistants, Now: n.Host.Now, Log: n.Log},
 	})
 	if err != nil {
-		return fmt.Errorf("the HTTP server: %w", err)
+		return fmt.Errorf("HTTP server: %w", err)
 	}
 	if box := n.Config.Mailbox; box != nil {
 		n.HTTP.ServeLocalText(signin.MailboxPath, box.Text)
@@ -334,13 +337,13 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	return err
 }
 
-// verifier returns the verifier of tokens, with the keys of all tenants.
+// verifier creates a token verifier with the keys of all tenants.
 func (n *Node) verifier() (*auth.Verifier, error) {
 	var tenants []auth.Tenant
 	for name := range n.Config.Tenants {
 		t, err := n.authTenant(n.Config, name)
 		if err != nil {
-			return nil, fmt.Errorf("the keys of tenant %s: %w", name, err)
+			return nil, fmt.Errorf("load the keys of tenant %s: %w", name, err)
 		}
 		tenants = append(tenants, t)
 	}
@@ -363,29 +366,29 @@ func (n *Node) consumers() map[string]host.Consumer {
 	return all
 }
 
-// Start starts to listen. Later errors are sent to n.failed.
+// Start opens the listeners and starts the background tasks. Later fatal errors are sent to n.Failed.
 func (n *Node) Start() error {
 	n.recordTenants()
 	n.logWarnings(n.Config)
 	var err error
 	if n.InternalPort, err = net.Listen("tcp", n.Config.Listen.Internal); err != nil {
-		return fmt.Errorf("listen for operators: %w", err)
+		return fmt.Errorf("open listen.internal: %w", err)
 	}
 	if n.OperatorSocket, err = n.listenOperator(); err != nil {
-		return errors.Join(fmt.Errorf("listen for the operator (operator.socket): %w", err), n.InternalPort.Close())
+		return errors.Join(fmt.Errorf("open operator.socket: %w", err), n.InternalPort.Close())
 	}
-	go n.handleReloads() // Until the node is stopped.
-	n.serve("the listener for sockets", n.Socket.Run)
-	n.serve("the HTTP server", func() error { return n.HTTP.Serve(n.Socket.HTTP()) })
-	n.serve("the internal listener", func() error { return n.internal.Serve(n.InternalPort) })
-	n.serve("the operator's socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
+	go n.handleReloads() // Runs until the node stops.
+	n.serve("socket listener", n.Socket.Run)
+	n.serve("HTTP server", func() error { return n.HTTP.Serve(n.Socket.HTTP()) })
+	n.serve("internal listener", func() error { return n.internal.Serve(n.InternalPort) })
+	n.serve("operator socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
 	if err := n.awaitSockets(); err != nil {
 		return err
 	}
 	if err := n.reserveLocalhost(); err != nil {
 		return err
 	}
-	go n.renewCertificates() // Until the node is stopped.
+	go n.renewCertificates() // Runs until the node stops.
 	n.Console.Monitor.Mark(monitor.Start, Version, 0)
 	n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
 	n.background.Go(func() { n.purger.run(n.Draining) })
@@ -395,8 +398,9 @@ func (n *Node) Start() error {
 	return nil
 }
 
-// awaitSockets returns when clients can connect. A node that is behind or out starts all the same, and fails afterwards: its
-// process may go on, and only Stop releases everything.
+// awaitSockets waits until clients can connect. If the node has fallen behind or was removed from its
+// cluster, that error is deferred until startup completes. The process may keep running, and only a full
+// Stop releases all resources.
 func (n *Node) awaitSockets() error {
 	select {
 	case <-n.Socket.Started():
@@ -407,27 +411,27 @@ func (n *Node) awaitSockets() error {
 			return n.awaitSockets()
 		}
 		if errors.Is(err, syscall.EACCES) {
-			err = fmt.Errorf("%w; only root may open ports below 1024, and services with AmbientCapabilities=CAP_NET_BIND_SERVICE", err)
+			err = fmt.Errorf("%w; ports below 1024 require root or AmbientCapabilities=CAP_NET_BIND_SERVICE", err)
 		}
 		return err
 	}
 }
 
-// renewCertificates renews the certificates.
+// renewCertificates keeps the TLS certificates up to date until the node stops.
 func (n *Node) renewCertificates() {
 	expected := slices.ContainsFunc(n.Config.Listen.Listeners(), func(l socket.Listener) bool { return strings.HasSuffix(l.Addr, ":443") })
 	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
-		n.Log.Warn("Let's Encrypt connects to port 443 of each domain, which must lead to listen.ws", "listen.ws", n.Config.Listen.WS)
+		n.Log.Warn("port 443 of each domain must be forwarded to listen.ws for Let's Encrypt validation", "listen.ws", n.Config.Listen.WS)
 	}
 	ctx, cancel := n.untilDraining()
 	defer cancel()
 	n.certs.Run(ctx)
 }
 
-// untilDraining returns a context that ends when the node begins to stop.
+// untilDraining returns a context that is canceled when shutdown starts.
 func (n *Node) untilDraining() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
-	go func() { // It ends with the context.
+	go func() { // Runs until ctx is done.
 		select {
 		case <-n.Draining:
 			cancel()
@@ -437,7 +441,7 @@ func (n *Node) untilDraining() (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-// WebSocketURL returns the URL for WebSockets.
+// WebSocketURL returns the URL of the WebSocket endpoint.
 func (n *Node) WebSocketURL() string {
 	return n.Config.URLOf("ws", n.Socket.Addr(socket.WebSocket).String()) + wire.SocketPath
 }
@@ -461,7 +465,7 @@ func (n *Node) listenOperator() (net.Listener, error) {
 	return httpapi.ListenOperator(path)
 }
 
-// serve runs a part in a goroutine. If it ends before the node is stopped, the node fails.
+// serve calls run in a goroutine. If run returns before shutdown, the node fails.
 func (n *Node) serve(what string, run func() error) {
 	go func() {
 		err := run()
@@ -469,13 +473,13 @@ func (n *Node) serve(what string, run func() error) {
 			return
 		}
 		if err == nil {
-			err = errors.New("it has stopped")
+			err = errors.New("stopped unexpectedly")
 		}
 		n.Failed <- fmt.Errorf("%s: %w", what, err)
 	}()
 }
 
-// checkRunning returns an error once the node has begun to stop.
+// checkRunning returns an error once shutdown has started.
 func (n *Node) checkRunning() error {
 	select {
 	case <-n.Draining:
@@ -485,12 +489,11 @@ func (n *Node) checkRunning() error {
 	}
 }
 
-// keptForEnd is the part of shutdown_timeout that is reserved for finishing accepted calls,
-// after all clients have been disconnected. 2 s: a few of the slowest commits.
+// keptForEnd is the part of shutdown_timeout reserved for finishing accepted calls after clients
+// disconnect. It allows for a few very slow commits.
 const keptForEnd = 2 * time.Second
 
-// Stop stops the node: it tells clients to reconnect, finishes accepted calls, and closes the
-// store.
+// Stop shuts down gracefully: it asks clients to reconnect, finishes accepted calls and closes the store.
 func (n *Node) Stop(ctx context.Context) error {
 	close(n.Draining)
 	n.Host.Leave()
@@ -503,7 +506,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	closed := errors.Join(n.HTTP.Shutdown(listeners), <-sockets)
 	n.assistants.Stop()
 	n.push.Stop(ctx)
-	n.Webhooks.Stop(ctx) // Before the host, which stores the results of its attempts.
+	n.Webhooks.Stop(ctx) // Stop webhooks before the host, which stores their delivery results.
 	n.background.Wait()
 	return errors.Join(
 		closed,

@@ -11,7 +11,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// An Operator does what the operator's commands ask of a node. It implements httpapi.Admin.
+// An Operator executes operator commands on a node. It implements httpapi.Admin.
 type Operator struct{ *Node }
 
 // DeadLetters implements httpapi.Admin.
@@ -23,7 +23,7 @@ func (o Operator) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 func (o Operator) ReplayDeadLetters() (int, error) {
 	n, err := o.Host.ReplayDeadLetters()
 	if err == nil {
-		o.Log.Info("dead letters are being delivered again", "letters", n)
+		o.Log.Info("replaying dead letters", "letters", n)
 	}
 	return n, err
 }
@@ -39,31 +39,31 @@ func (o Operator) AcceptClock() (httpapi.Clock, error) {
 	return o.Clock(), err
 }
 
-// Person returns the user of a tenant whom an operator has named.
+// Person validates a tenant name and user ID, and returns the Caller for that user.
 func (o Operator) Person(tenant, user string) (who entity.Caller, err error) {
 	number, ok := o.Host.Tenant(tenant)
 	if !ok {
-		return who, entity.Errorf(entity.NotFound, "there is no tenant %s", tenant)
+		return who, errTenantNotConfigured.With(tenant)
 	}
 	if !entity.ValidUserID(user) {
-		return who, entity.Errorf(entity.Invalid, "user id: %s", entity.UserIDRule)
+		return who, entity.ErrInvalidUserID.With("user")
 	}
 	return entity.UserCaller(number, user, ""), nil
 }
 
-// noMark is the name of MARK_UNSPECIFIED for operators.
+// noMark is the operator-facing name of MARK_UNSPECIFIED.
 const noMark = "none"
 
 // Mark implements httpapi.Admin.
 func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 	name, err := o.Config.TenantNamed(req.Tenant)
 	if err != nil {
-		return "", entity.Errorf(entity.Invalid, "%s", err)
+		return "", errInvalidOperatorArgument.With(err)
 	}
 	tenant, _ := o.Host.Tenant(name)
 	mark, ok := pb.Mark_value[strings.ToUpper(req.Mark)]
 	if !ok && req.Mark != noMark {
-		return "", entity.Errorf(entity.Invalid, "there is no mark %q: choose verified, staff, scam, fake or none", req.Mark)
+		return "", errUnknownMark.With(req.Mark)
 	}
 	who := entity.UserCaller(tenant, req.User, "")
 	reply, err := o.CallAs(who, "Marks.Set", &pb.SetMarkRequest{UserId: req.User, Mark: pb.Mark(mark), Reason: req.Reason})
@@ -80,7 +80,7 @@ func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 	name, err := o.Config.TenantNamed(req.Tenant)
 	if err != nil {
-		return all, entity.Errorf(entity.Invalid, "%s", err)
+		return all, errInvalidOperatorArgument.With(err)
 	}
 	tenant, _ := o.Host.Tenant(name)
 	keys, server := entity.TenantRef(tenant), entity.Caller{Tenant: tenant}
@@ -110,12 +110,12 @@ func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 func (o Operator) describeKey(req httpapi.KeysRequest) (*pb.ServerKey, error) {
 	key := &pb.ServerKey{Name: req.Create, Networks: req.From}
 	if _, err := ratelimit.ParseProxies(req.From); err != nil {
-		return nil, entity.Errorf(entity.Invalid, "%s", err)
+		return nil, errInvalidOperatorArgument.With(err)
 	}
 	for _, name := range req.Scopes {
 		scope := pb.Op_Scope(pb.Op_Scope_value[strings.ToUpper(name)])
 		if scope == pb.Op_SCOPE_UNSPECIFIED {
-			return nil, entity.Errorf(entity.Invalid, "there is no scope %q: choose read, write, users, sign_in, system or moderate", name)
+			return nil, errUnknownKeyScope.With(name)
 		}
 		key.Scopes = append(key.Scopes, scope)
 	}

@@ -16,11 +16,11 @@ import (
 // effectiveConfig holds the settings that currently govern outgoing data. After a reload they can
 // differ from both the initial settings and the file, because some changes fail or need a restart.
 type effectiveConfig struct {
-	mu  sync.Mutex // guards config
+	mu  sync.Mutex // guards cfg
 	cfg config.Config
 }
 
-// change notes new settings of a tenant.
+// change updates a tenant's effective settings, using copy-on-write.
 func (c *effectiveConfig) change(tenant string, change func(*config.Tenant)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -30,7 +30,7 @@ func (c *effectiveConfig) change(tenant string, change func(*config.Tenant)) {
 	c.cfg.Tenants[tenant] = t
 }
 
-// processorRegister returns the processors of a tenant.
+// processorRegister returns a tenant's current register of data processors.
 func (n *Node) processorRegister(tenant entity.Tenant) processors.Register {
 	n.effective.mu.Lock()
 	c := n.effective.cfg

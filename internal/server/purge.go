@@ -18,41 +18,42 @@ import (
 )
 
 const (
-	// PurgeAfter is the time between an erasure and its purge. 1 min: by then all places have forgotten
-	// the person. If some take longer, the next regular purge has the rest.
+	// PurgeAfter is the delay between an erasure and its purge, which gives other entities time to delete
+	// the user's data. The next regular purge removes anything deleted later.
 	PurgeAfter = time.Minute
-	// purgeRest says how many times as long as the last purge took an early one has to wait. 100: however
-	// many people are erased, that costs a hundredth of a core.
+	// purgeRest is the minimum interval before an early purge, as a multiple of the last purge's duration.
+	// It limits purging to 1% of a core, no matter how many users are erased.
 	purgeRest = 100
-	// lowDiskPurgeRest replaces purgeRest while the disk is nearly full. Most writes are refused then,
-	// and only a purge turns deleted rows into free space.
+	// lowDiskPurgeRest replaces purgeRest while the disk is nearly full. Most writes are rejected in that
+	// state, and only a purge reclaims the space of deleted rows.
 	lowDiskPurgeRest = 4
-	// purgeRetry is the least time between a failed purge of the store and the next one.
+	// purgeRetry is the minimum delay before retrying a failed purge of the store.
 	purgeRetry = 10 * time.Minute
 )
 
-// A purger removes deleted data from the store's files: regularly, soon after an erasure, and about
-// once a minute while the disk is nearly full. It keeps its times in a file, so that a restart neither
-// delays nor causes a purge.
+// A purger physically removes deleted data from the store's files. It runs periodically, soon after an
+// erasure, and about once a minute while the disk is nearly full. Its schedule is persisted, so a restart
+// neither delays nor triggers a purge.
 type purger struct {
 	db     *storage.DB
-	beside func(ctx context.Context, regular bool) error // purges what else has the words of messages
+	beside func(ctx context.Context, regular bool) error // purges the search index and Raft log
 	every  time.Duration
 	path   string
 	now    func() time.Time
 	log    *slog.Logger
 
 	mu     sync.Mutex    // guards the fields below, and the file
-	began  int64         // when the last purge began that has succeeded, in Unix seconds
-	took   time.Duration // how long that one took
-	erased int64         // when somebody was last erased, in Unix seconds
-	first  int64         // the same for the first one whom no purge has covered; not stored, because erased is good enough
+	began  int64         // start of the last successful purge, in Unix seconds
+	took   time.Duration // duration of the last successful purge
+	erased int64         // time of the latest erasure, in Unix seconds
+	first  int64         // time of the oldest unpurged erasure; not persisted, since erased approximates it
 }
 
-// newPurger continues where the last server was. For a new or restored store the first period begins now.
+// newPurger resumes the persisted purge schedule. For a new or restored store, the first interval starts
+// now.
 func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, bool) error, log *slog.Logger) *purger {
 	p := &purger{db: db, beside: beside, every: cfg.Storage.PurgeEvery, path: filepath.Join(cfg.DataDir, datadir.PurgedFile), now: time.Now, log: log}
-	text, _ := keyfile.Read(p.path) // Then it is not known.
+	text, _ := keyfile.Read(p.path) // An unreadable file resets the schedule.
 	var incarnation uint64
 	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased); err != nil || incarnation != db.Incarnation() {
 		p.began, p.took, p.erased = p.now().Unix(), 0, 0
@@ -61,7 +62,7 @@ func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, b
 	return p
 }
 
-// noteErasure notes that somebody is being erased.
+// noteErasure records an erasure, which schedules an early purge.
 func (p *purger) noteErasure() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,13 +78,14 @@ func (p *purger) noteErasure() {
 	}
 }
 
-// uncovered reports whether an erasure at a time may not have ended before the last purge began. p.mu is held.
+// uncovered reports whether the last purge may have missed an erasure that started at the Unix time
+// erased. The caller must hold p.mu.
 func (p *purger) uncovered(erased int64) bool { return erased+int64(PurgeAfter/time.Second) > p.began }
 
-// run purges whenever it is time, until stop is closed.
+// run purges on schedule until stop is closed.
 func (p *purger) run(stop <-chan struct{}) {
 	ctx, cancel := context.WithCancel(context.Background())
-	go func() { // It ends with stop.
+	go func() { // Runs until stop is closed.
 		<-stop
 		cancel()
 	}()
@@ -98,21 +100,21 @@ func (p *purger) run(stop <-chan struct{}) {
 		}
 		if rest, err := p.purge(ctx); err != nil && ctx.Err() == nil {
 			wait = min(p.every, rest)
-			p.log.Error("deleted data cannot be removed from the files of the store", "error", err, "retry_in", wait)
+			p.log.Error("failed to purge deleted data", "error", err, "retry_in", wait)
 		}
 	}
 }
 
-// due returns when the next purge begins.
+// due returns the time of the next purge.
 func (p *purger) due() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	began, now := time.Unix(p.began, 0), p.now()
 	if began.After(now) {
-		return now // The clock was wrong, so the last one may be long ago.
+		return now // The clock was wrong, so the last purge may have been long ago.
 	}
 	due, erased := began.Add(p.every), p.erased
-	if p.uncovered(p.first) { // Later erasures must not put it off.
+	if p.uncovered(p.first) { // Later erasures must not postpone the purge.
 		erased = min(erased, p.first)
 	}
 	if forgotten := time.Unix(erased, 0).Add(PurgeAfter); p.uncovered(erased) {
@@ -130,8 +132,9 @@ func (p *purger) dueOnLowDisk() bool {
 	return p.now().Sub(time.Unix(p.began, 0)) >= max(PurgeAfter, lowDiskPurgeRest*p.took)
 }
 
-// purge returns with an error how long to rest before the next try. Only the store's time counts as work: that of the index is
-// mostly spent waiting for it to catch up, and whoever keeps it behind must not put off the purges of the store.
+// purge runs one purge. On error, it also returns the delay before retrying. The recorded duration covers
+// only the store. Index time is mostly spent waiting, and counting it would let a user who floods the
+// index postpone purges.
 func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	began, since := p.now(), monotonicNow()
 	err = p.db.Purge(ctx)
@@ -142,7 +145,7 @@ func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
 	if err := p.beside(ctx, p.regular(began)); err != nil {
 		return p.retryDelay(PurgeAfter, took), err
 	}
-	p.log.Info("deleted data was removed from the files of the store", "took", took.Round(time.Millisecond))
+	p.log.Info("purged deleted data", "took", took.Round(time.Millisecond))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.began, p.took = began.Unix(), took
@@ -158,29 +161,29 @@ func (p *purger) retryDelay(usual, took time.Duration) time.Duration {
 	return max(usual, purgeRest*took)
 }
 
-// regular reports whether a purge at a time is due also without an erasure.
+// regular reports whether the periodic purge is due at the given time, regardless of erasures.
 func (p *purger) regular(at time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return at.Sub(time.Unix(p.began, 0)).Abs() >= p.every
 }
 
-// purgeBeside purges the search index, and the log of a cluster.
+// purgeBeside purges the search index and the Raft log.
 func (n *Node) purgeBeside(ctx context.Context, regular bool) error {
 	return errors.Join(n.purgeIndex(ctx), n.Host.PurgeLog(ctx, regular))
 }
 
-// store writes the file. p.mu is held.
+// store persists the purge schedule. The caller must hold p.mu.
 func (p *purger) store() {
 	if err := keyfile.Replace(p.path, fmt.Appendln(nil, p.db.Incarnation(), p.began, int64(p.took), p.erased)); err != nil {
-		p.log.Warn("after a restart, deleted data may stay in the files of the store for longer than storage.purge_interval", "error", err)
+		p.log.Warn("failed to save the purge schedule; a restart may delay the next purge beyond storage.purge_interval", "error", err)
 	}
 }
 
-// collector returns the metric that says whether purges keep up.
+// collector returns the gauge that reports overdue purges.
 func (p *purger) collector() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "kith_storage_purge_late_seconds", Help: "For how much longer than storage.purge_interval deleted data may have been in the files of the store.",
+		Name: "kith_storage_purge_late_seconds", Help: "How long the purge of deleted data is overdue, relative to storage.purge_interval.",
 	}, func() float64 {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -188,7 +191,8 @@ func (p *purger) collector() prometheus.Collector {
 	})
 }
 
-// AgePurge lets time pass for the purger alone, so that tests need not wait a day. purged reports whether a purge has ended since.
+// AgePurge advances the purger's schedule by passed, for tests. The returned function reports whether a
+// purge has completed since the call.
 func (n *Node) AgePurge(passed time.Duration) (purged func() bool) {
 	p := n.purger
 	p.mu.Lock()

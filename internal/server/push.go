@@ -5,7 +5,7 @@ import (
 	"kith/internal/service/push"
 )
 
-// openPush prepares the sending of notifications. It begins with Serve.
+// openPush creates the push notification worker, which is idle until its Serve method is called.
 func (n *Node) openPush(registry *entity.Registry) (err error) {
 	tenants := map[string]push.Config{}
 	for name, t := range n.Config.Tenants {

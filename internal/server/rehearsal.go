@@ -13,17 +13,17 @@ import (
 	"kith/storage/objects"
 )
 
-// A restored copy has the timers, the push tokens and the names of objects of the real server. Left to itself it would
-// notify real people of what they have cancelled since, and delete files that are in use. So the data folder of a
-// rehearsal has a mark, with which its server can be given the real configuration. Package settings
-// leaves out the folders of the real server, and this file keeps it from acting outside.
+// A restored copy has the production server's timers, push tokens and object names. Without isolation, it
+// would send stale notifications to real users and delete files that are still in use. A rehearsal's data
+// directory therefore contains a marker file, which makes it safe to run with the production
+// configuration. Package config drops the production paths, and this file disables external side effects.
 
-// borrowsFiles reports whether the objects may be those of the real server.
+// borrowsFiles reports whether this is a rehearsal that may share file storage with the production server.
 func (n *Node) borrowsFiles() bool {
 	return n.Config.Rehearsal && (n.Config.Files.Dir != "" || n.Config.Files.S3.Set())
 }
 
-// isolateRehearsal replaces all consumers but those that are known to stay in the data folder.
+// isolateRehearsal disables every journal consumer that could have effects outside the data directory.
 func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {
@@ -33,7 +33,8 @@ func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 	}
 }
 
-// tenantsServer returns who checks messages. A scheduled one would go there without anybody's doing.
+// tenantsServer returns the backend that checks messages. A rehearsal uses a stub, because scheduled
+// messages would otherwise call the production webhook on their own.
 func (n *Node) tenantsServer() tenantBackend {
 	if n.Config.Rehearsal {
 		return discardConsumer{}
@@ -41,13 +42,13 @@ func (n *Node) tenantsServer() tenantBackend {
 	return n.Webhooks
 }
 
-// rehearsalChecks makes /readyz and the console say that this is not the real server.
+// rehearsalChecks returns a warning that identifies a rehearsal in /readyz and the console.
 func (n *Node) rehearsalChecks() []httpapi.Check {
 	if !n.Config.Rehearsal {
 		return nil
 	}
 	return []httpapi.Check{{Name: "rehearsal", Warns: true, Ready: func() error {
-		return errors.New("this is a copy to try out, which notifies nobody; restore without --rehearsal to serve people")
+		return errors.New("this is a test copy that sends no notifications; restore without --rehearsal for production use")
 	}}}
 }
 
@@ -58,9 +59,9 @@ type discardConsumer struct{}
 // Wants implements host.Consumer.
 func (discardConsumer) Wants(entity.Tenant) bool { return false }
 
-// Handle implements host.Consumer, for events that were in the outbox.
+// Handle implements host.Consumer. It discards events that were already in the outbox.
 func (discardConsumer) Handle(_ entity.JournalEntry, done func(error)) {
-	go done(nil) // It ends when done returns.
+	go done(nil)
 }
 
 // Answer implements host.ExternalResolver.
@@ -68,9 +69,9 @@ func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
 	if _, ok := q.Req.(*pb.CheckMessageRequest); ok {
 		q.Answer(&pb.CheckMessageResponse{}, nil)
 	} else {
-		q.Answer(nil, entity.Errorf(entity.Unsupported, "a rehearsal asks no other server"))
+		q.Answer(nil, errRehearsalIsolated)
 	}
-	go done() // It ends when done returns.
+	go done()
 }
 
 // readOnlyStore is an object store that is never modified.

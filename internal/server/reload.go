@@ -22,11 +22,11 @@ type reloadSignals struct {
 	terminal bool // the node stops when its terminal is closed
 }
 
-// listen starts to receive signals. With nohup, SIGHUP was ignored before, and the node does
-// not stop with its terminal.
+// listen subscribes to SIGHUP. If the signal was ignored, as under nohup, the node keeps running after its
+// terminal closes.
 func (s *reloadSignals) listen() {
 	s.terminal = !signal.Ignored(syscall.SIGHUP) && hasTerminal()
-	s.signals = make(chan os.Signal, 1) // One waiting signal is enough.
+	s.signals = make(chan os.Signal, 1) // Repeated signals coalesce into one reload.
 	signal.Notify(s.signals, syscall.SIGHUP)
 }
 
@@ -40,7 +40,7 @@ func hasTerminal() bool {
 	return true
 }
 
-// sleep waits for some time, or until the node is stopped.
+// sleep waits for d, or until shutdown starts.
 func (n *Node) sleep(d time.Duration) {
 	select {
 	case <-n.Draining:
@@ -58,7 +58,7 @@ func (n *Node) handleReloads() {
 		case <-n.reloadSignals.signals:
 		}
 		if n.reloadSignals.terminal && !hasTerminal() {
-			n.Log.Info("the terminal was closed")
+			n.Log.Info("terminal closed; shutting down")
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
 				n.Failed <- err
 			}
@@ -68,16 +68,16 @@ func (n *Node) handleReloads() {
 	}
 }
 
-// Reload applies the settings that can change while the node runs. If one of them is invalid,
-// it keeps its old value, and the others change.
+// Reload applies the settings that can change without a restart. A setting that fails to apply keeps its
+// old value and does not block other changes.
 func (n *Node) Reload() {
 	n.ReloadFailed.Store(false)
 	cfg, err := n.Reread()
 	if err != nil {
-		// The files in the last valid configuration are still read again, so that removed keys
-		// become invalid in any case.
+		// Still reread the files from the last valid configuration, so that key revocation works even when
+		// the new configuration is broken.
 		for line := range strings.Lines(err.Error()) {
-			n.notReloaded("the configuration was not changed because it has an error", "error", strings.TrimSpace(line))
+			n.notReloaded("failed to reload the configuration", "error", strings.TrimSpace(line))
 		}
 		cfg = n.latest
 	}
@@ -88,13 +88,13 @@ func (n *Node) Reload() {
 	n.reloadKeys(n.latest)
 	n.reloadWebhooks(n.latest)
 	if err := n.setAccounts(n.latest); err != nil {
-		n.notReloaded("the settings for sign-in were not changed because of an error", "error", err)
+		n.notReloaded("failed to reload sign-in settings", "error", err)
 	}
 	n.certs.Reload(n.latest.TLS)
 	n.reloadLog(n.latest.Log)
 	n.logWarnings(cfg)
 	for _, key := range later {
-		n.Log.Warn("a changed setting takes effect after a restart", "setting", key)
+		n.Log.Warn("setting change requires a restart", "setting", key)
 	}
 }
 
@@ -103,9 +103,9 @@ func (n *Node) notReloaded(what string, details ...any) {
 	n.Log.Error(what, details...)
 }
 
-// keepTenants returns a configuration in which tenants that were removed, or whose keys were,
-// are unchanged until a restart. The file may be half written, and with the server's own key
-// instead nobody could connect.
+// keepTenants returns cfg with the previous settings of any tenant that was removed or lost its keys. Such
+// changes require a restart: the file may be only partly written, and falling back to the server-generated
+// key would lock out all users.
 func (n *Node) keepTenants(cfg config.Config) config.Config {
 	cfg.Tenants = maps.Clone(cfg.Tenants)
 	for name, was := range n.latest.Tenants {
@@ -114,7 +114,7 @@ func (n *Node) keepTenants(cfg config.Config) config.Config {
 			continue
 		}
 		if there {
-			n.Log.Warn("the keys of a tenant were removed from the configuration; that takes effect after a restart", "tenant", name)
+			n.Log.Warn("removing a tenant's keys requires a restart", "tenant", name)
 		}
 		cfg.Tenants[name] = was
 	}
@@ -122,18 +122,17 @@ func (n *Node) keepTenants(cfg config.Config) config.Config {
 }
 
 const (
-	// keyRest is how long files with keys must not have changed before they are read, because
-	// half of a secret would be accepted, too. 1 s: an editor or a copy takes milliseconds.
+	// keyRest is how long key files must be unchanged before they are read, because a partly written
+	// secret would look valid. Saving or copying a file takes only milliseconds.
 	keyRest = time.Second
-	// maxKeyRests bounds the number of such waits.
+	// maxKeyRests limits how many times a reload waits for keyRest.
 	maxKeyRests = 10
 )
 
-// errBeingWritten is for files with keys that keep changing.
-var errBeingWritten = errors.New("its files keep changing; send SIGHUP again when they are complete")
+var errBeingWritten = errors.New("the key files keep changing; send SIGHUP again when they are complete")
 
-// awaitKeys waits until no file with keys is being written, and returns the tenants whose
-// files still change. It does not wait if no file has changed since the last time.
+// awaitKeys waits for the key files to stop changing, and returns the tenants whose files never did. It
+// returns immediately if no file has changed since the last call.
 func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 	for range maxKeyRests {
 		now := cfg.KeyFileStates()
@@ -167,22 +166,22 @@ func (n *Node) reloadKeys(cfg config.Config) {
 		}
 		switch {
 		case err != nil:
-			n.notReloaded("the keys of a tenant were not changed because of an error", "tenant", name, "error", err)
+			n.notReloaded("failed to reload tenant keys", "tenant", name, "error", err)
 		case added+gone == 0:
 			same++
 		default:
-			n.Log.Info("the keys of a tenant have changed; connections that used removed keys are closed", "tenant", name,
+			n.Log.Info("tenant keys changed; closing connections that used removed keys", "tenant", name,
 				"keys", len(tenant.Keys), "new", added, "gone", gone)
 		}
 	}
 	if same > 0 {
-		n.Log.Info("the keys were read again and have not changed", "tenants", same)
+		n.Log.Info("tenant keys unchanged", "tenants", same)
 	}
 }
 
-// authTenant returns the data that is needed to verify the tokens of a tenant.
+// authTenant returns a tenant's token verification settings.
 func (n *Node) authTenant(cfg config.Config, name string) (auth.Tenant, error) {
-	number, _ := n.Host.Tenant(name) // All tenants got one at the start.
+	number, _ := n.Host.Tenant(name) // Every configured tenant is registered at startup.
 	keys, err := cfg.VerifierKeys(name)
 	if err == nil && n.Config.HasAccounts(name) {
 		var private ed25519.PrivateKey
@@ -193,8 +192,8 @@ func (n *Node) authTenant(cfg config.Config, name string) (auth.Tenant, error) {
 	return auth.Tenant{Name: name, Number: number, Audience: cfg.Tenants[name].Audience, Keys: keys, Policy: n.Host.Policy(number)}, err
 }
 
-// reloadWebhooks adds, changes and removes webhooks. Whether a webhook checks messages is a part of
-// the policy, so if that has changed, the webhook needs a restart.
+// reloadWebhooks adds, changes and removes webhooks. It skips a webhook whose check setting changed,
+// because that setting is part of the policy and requires a restart.
 func (n *Node) reloadWebhooks(cfg config.Config) {
 	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
 		hook := cfg.Tenants[name].Webhook
@@ -207,11 +206,11 @@ func (n *Node) reloadWebhooks(cfg config.Config) {
 		}
 		switch {
 		case err != nil:
-			n.notReloaded("the webhook of a tenant was not changed because of an error", "tenant", name, "error", err)
+			n.notReloaded("failed to reload webhook", "tenant", name, "error", err)
 		case changed && !hook.Set():
-			n.Log.Warn("the webhook of a tenant was removed; its events are no longer sent", "tenant", name)
+			n.Log.Warn("webhook removed; events are no longer sent", "tenant", name)
 		case changed:
-			n.Log.Info("the webhook of a tenant has changed", "tenant", name)
+			n.Log.Info("webhook changed", "tenant", name)
 		}
 	}
 }
@@ -219,12 +218,12 @@ func (n *Node) reloadWebhooks(cfg config.Config) {
 func (n *Node) reloadLog(c config.Log) {
 	if level := logLevel.Level(); level != c.Level {
 		logLevel.Set(c.Level)
-		n.Log.Info("the log level has changed", "level", c.Level, "before", level)
+		n.Log.Info("log level changed", "level", c.Level, "before", level)
 	}
 }
 
-// laterSettings returns the changed settings that need a restart. For a tenant that was added
-// or removed it returns only the tenant.
+// laterSettings returns the keys of changed settings that require a restart. An added or removed tenant is
+// reported as the single key "tenants.NAME".
 func laterSettings(old, new config.Config) []string {
 	var keys []string
 	before, after := config.Flat(old), config.Flat(new)
@@ -247,7 +246,7 @@ func laterSettings(old, new config.Config) []string {
 	return slices.Compact(keys)
 }
 
-// reloadable reports whether reload can change a setting.
+// reloadable reports whether a setting can change without a restart.
 func reloadable(old, new config.Config, key []string) bool {
 	switch key[0] {
 	case "tenants":
@@ -263,7 +262,7 @@ func reloadable(old, new config.Config, key []string) bool {
 	case "webhook":
 		return was.Webhook.Check == is.Webhook.Check
 	case "policy":
-		return was.Profile != is.Profile // If the profile has changed, that is reported instead of each key.
+		return was.Profile != is.Profile // Report a profile change once, not for each policy key.
 	}
 	return false
 }

@@ -139,7 +139,7 @@ func TestReload_DropsRemovedKey(t *testing.T) {
 	hangUp := func() { must(t, syscall.Kill(os.Getpid(), syscall.SIGHUP)) }
 	must(t, os.WriteFile(jwks, []byte(`{"keys":`), 0o600)) // Somebody is still writing it.
 	hangUp()
-	log.await(t, "the keys of a tenant were not changed because of an error")
+	log.await(t, "failed to reload tenant keys")
 	must(t, call(stolen))
 
 	keys.publish(t, jwks, "kept", "new")
@@ -207,7 +207,7 @@ func TestReload_IgnoresPartlyWrittenSecret(t *testing.T) {
 		put(growing)
 	}
 	n.Reload()
-	log.await(t, "its files keep changing")
+	log.await(t, "key files keep changing")
 	opens(2)
 }
 
@@ -233,8 +233,8 @@ profile = "bench"
 	n.Reload()
 	text := log.await(t, "setting=tls.key")
 	for _, want := range []string{
-		`msg="the keys were read again and have not changed" tenants=3`, `msg="the webhook of a tenant has changed" tenant=acme`,
-		`msg="the log level has changed" level=WARN`, "setting=shutdown_timeout", "setting=tenants.bolt.profile",
+		`msg="tenant keys unchanged" tenants=3`, `msg="webhook changed" tenant=acme`,
+		`msg="log level changed" level=WARN`, "setting=shutdown_timeout", "setting=tenants.bolt.profile",
 		"setting=tenants.cove", "setting=tenants.dusk", "setting=tls.cert", "setting=tls.key",
 	} {
 		if strings.Count(text, want) != 1 {
@@ -268,7 +268,7 @@ func TestReload_PartialConfigKeepsKeys(t *testing.T) {
 			t.Fatalf("after the configuration was\n%s: %v", text, err)
 		}
 	}
-	log.await(t, "the keys of a tenant were removed from the configuration")
+	log.await(t, "removing a tenant's keys requires a restart")
 
 	keys.publish(t, jwks, "new") // Its files are read all the same.
 	n.Reload()
@@ -290,9 +290,9 @@ func TestReload_AddsAndRemovesWebhooks(t *testing.T) {
 		cfg, says string
 		wants     bool
 	}{
-		{none + hook, `msg="the webhook of a tenant has changed" tenant=acme`, true},
+		{none + hook, `msg="webhook changed" tenant=acme`, true},
 		{none + hook + "check = \"refuse\"\n", "setting=tenants.acme.webhook.check", true},
-		{none, `msg="the webhook of a tenant was removed; its events are no longer sent" tenant=acme`, false},
+		{none, `msg="webhook removed; events are no longer sent" tenant=acme`, false},
 	} {
 		must(t, os.WriteFile(file, []byte(c.cfg), 0o600))
 		n.Reload()

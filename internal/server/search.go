@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/gateway/httpapi"
 	"kith/internal/datadir"
@@ -17,7 +16,7 @@ import (
 // Search implements httpapi.Admin.
 func (o Operator) Search(rebuild bool) (httpapi.SearchIndex, error) {
 	if o.Index == nil {
-		return httpapi.SearchIndex{}, entity.Errorf(entity.Conflict, "this server has no search index: it has search = false, or its disk was full when it started")
+		return httpapi.SearchIndex{}, errSearchIndexDisabled
 	}
 	if rebuild {
 		if err := o.Host.RebuildIndex(); err != nil {
@@ -28,10 +27,11 @@ func (o Operator) Search(rebuild bool) (httpapi.SearchIndex, error) {
 	return httpapi.SearchIndex{Built: status.Built, BehindMs: status.Behind.Milliseconds(), Bytes: o.Index.Bytes()}, nil
 }
 
-// indexFiles bounds the open files of the index. 100 have some gigabytes.
+// indexFiles limits the search index's open files. 100 files hold several gigabytes.
 const indexFiles = 100
 
-// openIndex opens the store of the search index. If search is off, it deletes it: nothing would take revoked words out of it.
+// openIndex opens the search index. If search is disabled, it deletes the index, which would otherwise
+// retain the words of revoked messages.
 func (n *Node) openIndex() error {
 	dir := filepath.Join(n.Config.DataDir, datadir.Index)
 	if !n.Config.Search {
@@ -39,7 +39,7 @@ func (n *Node) openIndex() error {
 	}
 	index, err := storage.OpenScratch(storage.Config{Dir: dir, MaxOpenFiles: indexFiles, Logger: n.Log}, n.DB)
 	if errors.Is(err, storage.ErrFull) {
-		n.Log.Error("the disk has no room for the search index; until the next start, searches find only the latest messages")
+		n.Log.Error("not enough disk space for the search index; search covers only recent messages until the next restart")
 		return storage.RemoveScratch(dir)
 	}
 	if err == nil {
@@ -48,7 +48,7 @@ func (n *Node) openIndex() error {
 	return err
 }
 
-// indexStore returns the index as an interface that is nil if there is none.
+// indexStore returns the search index, or an untyped nil if there is none.
 func (n *Node) indexStore() host.IndexStore {
 	if n.Index == nil {
 		return nil
@@ -56,11 +56,11 @@ func (n *Node) indexStore() host.IndexStore {
 	return n.Index
 }
 
-// indexTimeout is how long a purge waits for the index to take deleted words out one by one. Then it drops whole conversations.
-// If even that does not end in the same time, the purge fails, and is tried again later.
+// indexTimeout is how long a purge waits for the index to remove deleted words individually. After that,
+// the index drops whole conversations. If that also exceeds the timeout, the purge fails and is retried.
 const indexTimeout = 30 * time.Second
 
-// purgeIndex removes the words of deleted messages from the files of the index.
+// purgeIndex physically removes the words of deleted messages from the index files.
 func (n *Node) purgeIndex(ctx context.Context) error {
 	if n.Index == nil {
 		return nil
@@ -76,7 +76,7 @@ func (n *Node) purgeIndex(ctx context.Context) error {
 		behind = storage.ErrFull
 	}
 	if behind != nil {
-		behind = fmt.Errorf("the search index is behind, and may have words that were deleted: %w", behind)
+		behind = fmt.Errorf("the search index is behind and may still contain deleted text: %w", behind)
 	}
 	return errors.Join(behind, n.Index.Purge(ctx))
 }

@@ -12,7 +12,7 @@ import (
 	"kith/internal/service/signin"
 )
 
-// openSignIn lets people sign in.
+// openSignIn creates the sign-in service.
 func (n *Node) openSignIn() error {
 	n.SignIn = signin.New(signin.Deps{
 		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: monotonicNow, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox,
@@ -24,8 +24,8 @@ func (n *Node) openSignIn() error {
 	return nil
 }
 
-// setAccounts gives the sign-in service the settings and the keys of the tenants that have had accounts since the
-// start.
+// setAccounts updates the sign-in service's settings and keys. It covers only tenants that had Kith
+// accounts enabled at startup.
 func (n *Node) setAccounts(cfg config.Config) error {
 	var errs []error
 	for name, t := range cfg.Tenants {
@@ -43,7 +43,7 @@ func (n *Node) setAccounts(cfg config.Config) error {
 	return errors.Join(errs...)
 }
 
-// sites returns the tenants with their addresses, in the order of their names.
+// sites returns the tenants and their public URLs, sorted by tenant name.
 func (n *Node) sites() (all []httpapi.Site) {
 	tenants := n.shown.Load().Tenants
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {
@@ -54,8 +54,8 @@ func (n *Node) sites() (all []httpapi.Site) {
 	return all
 }
 
-// SignInURL returns the public URL of tenants without sign_in.url. It has localhost in place of 127.0.0.1, because
-// passkeys refuse an IP address.
+// SignInURL returns the public URL for tenants without sign_in.url. It replaces 127.0.0.1 with localhost,
+// because passkeys do not work on IP addresses.
 func (n *Node) SignInURL() string {
 	return strings.Replace(n.PublicURL(""), "//127.0.0.1:", "//localhost:", 1)
 }

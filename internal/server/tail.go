@@ -29,7 +29,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 		}
 	}
 	if len(names) == 0 {
-		return result, entity.Errorf(entity.NotFound, "there is no tenant %s", req.Tenant)
+		return result, errTenantNotConfigured.With(req.Tenant)
 	}
 	q := host.TailRequest{Who: req.Who, After: req.After, Wants: func(t entity.Tenant) bool { return names[t] != "" }}
 	if req.Reason != "" {
@@ -41,7 +41,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 		return result, err
 	}
 	if t.Recorded {
-		n.Log.Warn("an operator reads the messages of people", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
+		n.Log.Warn("operator is reading message content", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
 	}
 	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.TailEvent{}}
 	size := 0
@@ -56,8 +56,8 @@ func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpa
 	return result, nil
 }
 
-// eventJSON returns an event as clients receive it. Without its body it says only what has happened,
-// when, and by whom.
+// eventJSON encodes an event in the client format. If body is false, it includes only the type, seq, time
+// and author.
 func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 	if body {
 		return wire.AppendJSON(nil, e.Wire())
@@ -69,7 +69,7 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 func (o Operator) Record(by, tenant, user, what string) (err error) {
 	if tenant == "" {
 		if tenant, err = o.Config.TenantNamed(""); err != nil {
-			return entity.Errorf(entity.Invalid, "%s", err)
+			return errInvalidOperatorArgument.With(err)
 		}
 	}
 	who, err := o.Person(tenant, user)

@@ -12,14 +12,15 @@ import (
 	"kith/internal/datadir"
 )
 
-// recordTenants reads the store's tenants and lists them in the data folder. It runs once, before the node listens.
+// recordTenants writes the store's tenant names to the data directory. It runs once, before the node
+// listens.
 func (n *Node) recordTenants() {
 	var err error
 	if n.storedTenants, err = n.readTenants(); err == nil {
 		err = datadir.WriteTenants(n.Config.DataDir, n.storedTenants)
 	}
-	if err != nil { // A damaged store or a full disk must not prevent the start.
-		n.Log.Warn("the list of tenants could not be updated", "error", err)
+	if err != nil { // A damaged store or a full disk must not prevent startup.
+		n.Log.Warn("failed to update the tenant list", "error", err)
 	}
 }
 
@@ -42,7 +43,7 @@ func (n *Node) readTenants() (names []string, err error) {
 	return names, errors.Join(err, view.Close())
 }
 
-// missingTenants returns an error if the store has data of a tenant that is not served.
+// missingTenants returns an error if the store contains data for a tenant that is not configured.
 func (n *Node) missingTenants() error {
 	if warnings := n.Config.MissingTenantWarnings(n.storedTenants); len(warnings) > 0 {
 		return errors.New(strings.Join(warnings, "; "))

@@ -39,10 +39,10 @@ func TestFeed_HistoryMatchesLog(t *testing.T) {
 	websocket, _, _ := s.address()
 	websocket = "ws://" + websocket + "/connection/websocket"
 	out := feed(t, s, websocket, log)
-	if !strings.Contains(out, "9 messages by 5 people; the history equals the log\n") {
+	if !strings.Contains(out, "9 messages from 5 users; the history matches the log\n") {
 		t.Errorf("kith feed said %q", out)
 	}
-	if again := feed(t, s, websocket, log, "--limit", "2"); !strings.Contains(again, "2 messages by 2 people") {
+	if again := feed(t, s, websocket, log, "--limit", "2"); !strings.Contains(again, "2 messages from 2 users") {
 		t.Errorf("kith feed --limit 2 said %q", again)
 	}
 }

@@ -138,7 +138,7 @@ func TestBackup_FailureIsReportedUntilSuccess(t *testing.T) {
 	backups, mount := unmountedDir(t)
 	s := startServer(t, t.TempDir(), "backup.dir="+backups)
 	backup := &cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}
-	if err := backup.Execute(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.Notices()), "backup has failed") {
+	if err := backup.Execute(io.Discard); err == nil || !strings.Contains(fmt.Sprint(s.Notices()), "backup failed") {
 		t.Errorf("the error is %v and the notices are %v, want both", err, s.Notices())
 	}
 	mount()

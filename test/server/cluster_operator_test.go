@@ -299,7 +299,7 @@ func TestClusterStatus_ExcludesJustStoppedNode(t *testing.T) {
 	a, _, c := startCluster(t)
 	a.makeLeader(t)
 	c.Close(t)
-	servertest.WantError(t, "the status", (&cli.ClusterStatusCmd{ClusterFlags: a.clusterFlags()}).Execute(io.Discard), "no node can be spared")
+	servertest.WantError(t, "the status", (&cli.ClusterStatusCmd{ClusterFlags: a.clusterFlags()}).Execute(io.Discard), "cannot tolerate a node failure")
 }
 
 func TestClusterRecover_StopsReturningNodes(t *testing.T) {

@@ -153,8 +153,8 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
 	}
 	want := []string{
-		"listed users", "looked at a user u:bob", "listed reports", "listed conversations", "looked at the members of a conversation c:" + talk.String(),
-		"listed people who may be too young", "watched who does what, without content",
+		"listed users", "viewed a user u:bob", "listed reports", "listed conversations", "viewed conversation members c:" + talk.String(),
+		"listed users reported as underage", "watched live activity, without content",
 	}
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {
 		t.Errorf("recorded: %v, want %q", list, want)
@@ -217,7 +217,7 @@ func TestConsole_WarnsOfDataThatOutlastsErasure(t *testing.T) {
 	}{{"ann", 0}, {"ann@example.org", 1}} {
 		s.MustCall(t, c.user, "Profiles.Change", `{"first_name":"Ann"}`, new(any))
 		said := p.request("/admin/overview", "{}")
-		if n := strings.Count(said, "look like mail"); n != c.want || strings.Contains(said, c.user+`"`) {
+		if n := strings.Count(said, "look like email"); n != c.want || strings.Contains(said, c.user+`"`) {
 			t.Errorf("%d warnings, want %d: %.500s", n, c.want, said)
 		}
 	}

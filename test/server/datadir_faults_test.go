@@ -61,7 +61,7 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	if ready := s.readiness(t); !strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("/readyz says %s", ready)
 	}
-	if _, said := s.backUp(t, "known"); !strings.Contains(said, "has lost 1 more") {
+	if _, said := s.backUp(t, "known"); !strings.Contains(said, "damaged files: 1.") {
 		t.Errorf("kith backup printed %s", said)
 	}
 

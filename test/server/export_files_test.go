@@ -212,7 +212,7 @@ func TestExport_FailsDuringFileStoreOutage(t *testing.T) {
 	for _, user := range []string{"ann", "bob"} {
 		if err := (&cli.ExportCmd{AdminFlags: s.adminFlags(), User: user, Path: filepath.Join(t.TempDir(), "copy.zip")}).Execute(io.Discard); err == nil {
 			t.Errorf("%s gets a copy that looks whole", user)
-		} else if text := err.Error(); !strings.Contains(text, "not complete") || !strings.Contains(text, "files cannot be stored or read") {
+		} else if text := err.Error(); !strings.Contains(text, "is incomplete") || !strings.Contains(text, "files cannot be stored or read") {
 			t.Errorf("the error for %s is %q, want the store of files as its cause", user, text)
 		}
 	}

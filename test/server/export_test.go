@@ -104,7 +104,7 @@ func TestExport_ByOperator(t *testing.T) {
 			t.Errorf("silent: %v, and the devices get %s", silent, told)
 		}
 	}
-	if !strings.Contains(log.String(), "an operator exports") || strings.Contains(log.String(), "secret") || strings.Contains(log.String(), "ann") {
+	if !strings.Contains(log.String(), "operator is exporting") || strings.Contains(log.String(), "secret") || strings.Contains(log.String(), "ann") {
 		t.Errorf("the log has %s", log.String())
 	}
 	command.User = "nobody"

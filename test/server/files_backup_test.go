@@ -152,7 +152,7 @@ func TestFilesBackup_OmitsOrphansAndReportsLosses(t *testing.T) {
 	must(t, os.Remove(objectFiles(t, s.Config.FilesDir())["lost"]))
 	s.addOrphanObject(t, strings.Repeat("0", 32), "stray", 0)
 	backup, said := s.backUp(t, "now")
-	if awaitObjects(t, filepath.Join(backup, datadir.Files), "kept"); !strings.Contains(said, "has lost 1 more") {
+	if awaitObjects(t, filepath.Join(backup, datadir.Files), "kept"); !strings.Contains(said, "damaged files: 1.") {
 		t.Errorf("kith backup printed %s", said)
 	}
 }
@@ -217,7 +217,7 @@ func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 	s := startServer(t, filepath.Join(t.TempDir(), "data"), settings...)
 	ref := s.Upload(t, "ann", "a", "before")
 	backup, said := s.backUp(t, "now")
-	if _, err := os.Stat(filepath.Join(backup, datadir.Files)); err == nil || !strings.Contains(said, "they are in S3") {
+	if _, err := os.Stat(filepath.Join(backup, datadir.Files)); err == nil || !strings.Contains(said, "they are stored in S3") {
 		t.Errorf("the backup has files: %t; kith backup printed %s", err == nil, said)
 	}
 	s.Upload(t, "ann", "b", "afterwards")
@@ -243,10 +243,10 @@ func TestFilesBackup_OmitsS3Objects(t *testing.T) {
 		if err == nil { // The bucket may have answered too late.
 			wrong.Close(t)
 		}
-		return err != nil && strings.Contains(err.Error(), "no objects below its prefix")
+		return err != nil && strings.Contains(err.Error(), "no objects under its prefix")
 	})
 	bucket.Stop()
-	if err := (&cli.FilesCheckCmd{AdminFlags: again.adminFlags()}).Execute(io.Discard); err == nil || strings.Contains(err.Error(), "cannot be fetched") {
+	if err := (&cli.FilesCheckCmd{AdminFlags: again.adminFlags()}).Execute(io.Discard); err == nil || strings.Contains(err.Error(), "cannot be downloaded") {
 		t.Errorf("a check without S3: %v, want its error", err)
 	}
 }

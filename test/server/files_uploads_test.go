@@ -359,7 +359,7 @@ func TestFileStore_RefusesFilesLeftInOldLocation(t *testing.T) {
 		{"files.dir=" + elsewhere},
 		{"files.s3.url=http://127.0.0.1:1", "files.s3.bucket=files", "files.s3.access_key=key", "files.s3.secret_key_file=" + secret},
 	} {
-		if _, err := tryStartServer(t, dir, settings...); err == nil || !strings.Contains(err.Error(), "move them") {
+		if _, err := tryStartServer(t, dir, settings...); err == nil || !strings.Contains(err.Error(), "move the files") {
 			t.Fatalf("with %s: %v, want a refusal", settings[0], err)
 		}
 	}

@@ -50,7 +50,7 @@ func TestReports_OperatorHandlesEscalation(t *testing.T) {
 	key.request("GET", fmt.Sprintf("/v1/files/%s?conversation_id=%s", ref, tribe.ID), nil).Want(t, 200, "evidence")
 	p := s.openConsole(t)
 	var waiting struct{ Items []struct{ Case uint64 } }
-	if list := p.request("/admin/reports", "{}", &waiting); !strings.Contains(list, "Paddlers") || !strings.Contains(p.request("/admin/overview", "{}"), "Reports wait") {
+	if list := p.request("/admin/reports", "{}", &waiting); !strings.Contains(list, "Paddlers") || !strings.Contains(p.request("/admin/overview", "{}"), "Reports need review") {
 		t.Fatalf("the console lists %s, or has no notice", list)
 	}
 	which, got := fmt.Sprintf(`"conversation":%s,"case":%d`, tribe.ID, waiting.Items[0].Case), ""
@@ -72,7 +72,7 @@ func TestReports_OperatorHandlesEscalation(t *testing.T) {
 	if _, err := s.Call("bob", "Tribes.Get", fmt.Sprintf(`{"conversation_id":%s}`, tribe.ID)); err == nil {
 		t.Error("the tribe is still there")
 	}
-	if looks := p.request("/admin/inspections", ""); !strings.Contains(looks, "looked at a report") || !strings.Contains(looks, "asked to dissolve a tribe") {
+	if looks := p.request("/admin/inspections", ""); !strings.Contains(looks, "viewed a report") || !strings.Contains(looks, "asked to delete a tribe") {
 		t.Errorf("recorded: %s", looks)
 	}
 }

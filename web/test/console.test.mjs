@@ -68,7 +68,7 @@ inConsole(
     await says('Good morning');
     await page.sees('MessageSent');
     await page.follows('Overview');
-    await page.follows('The webhook of demo fails');
+    await page.follows('The webhook for demo is failing');
     await page.sees('502 not delivered');
     const hurry = await page.getByRole('button', { name: 'Retry all' }).elementHandle();
     hook.status = 200;

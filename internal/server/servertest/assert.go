@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// Timeout limits every wait for something that should happen. It is long enough for an overloaded machine.
+// Timeout is how long tests wait for an expected event. It is long enough for an overloaded machine.
 const Timeout = time.Minute
 
-// PollInterval is the pause between two checks of a condition.
+// PollInterval is the initial delay between checks of a condition.
 const PollInterval = 10 * time.Millisecond
 
 // Eventually waits until a condition holds, and fails the test after Timeout.
 func Eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	// Checks become rarer as the wait grows, because some of them are expensive.
+	// Back off over time, because some checks are expensive.
 	for start := time.Now(); !is(); time.Sleep(min(PollInterval+time.Since(start)/8, 10*PollInterval)) {
 		if time.Since(start) > Timeout {
 			t.Fatalf("timed out waiting until %s", what)
@@ -30,12 +30,12 @@ func Receive[T any](t *testing.T, from chan T) (got T) {
 	select {
 	case got = <-from:
 	case <-time.After(Timeout):
-		t.Fatal("nothing arrives")
+		t.Fatal("timed out waiting to receive")
 	}
 	return got
 }
 
-// WantError checks that err contains some advice.
+// WantError fails the test unless err's message contains advice.
 func WantError(t *testing.T, what string, err error, advice string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), advice) {

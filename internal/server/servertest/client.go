@@ -26,12 +26,12 @@ func (s *Server) Token(tenant, user, device string, issuedAt time.Time) (string,
 	})
 }
 
-// UserToken returns a new token for a user's device "test".
+// UserToken returns a new token for user, with the device ID "test".
 func (s *Server) UserToken(user string) (string, error) {
 	return s.Token("demo", user, "test", s.Host.Now())
 }
 
-// DeviceToken returns a token that was issued to a device some time ago.
+// DeviceToken returns a token for a device, with its issue time backdated by ago.
 func (s *Server) DeviceToken(t testing.TB, user, device string, ago time.Duration) string {
 	t.Helper()
 	token, err := s.Token("demo", user, device, time.Now().Add(-ago))
@@ -86,7 +86,7 @@ func (s *Server) OpenDirect(t testing.TB) json.Number {
 	return opened.ID
 }
 
-// SendText sends a text to a conversation and returns its seq.
+// SendText sends a text message and returns its seq.
 func (s *Server) SendText(t *testing.T, user string, conversation json.Number, text string) uint64 {
 	t.Helper()
 	var sent struct{ Seq uint64 }
@@ -96,7 +96,7 @@ func (s *Server) SendText(t *testing.T, user string, conversation json.Number, t
 	return sent.Seq
 }
 
-// History returns all texts of a conversation by seq, as bob sees them.
+// History returns the text of each message in a conversation by seq, as seen by bob.
 func (s *Server) History(t *testing.T, conversation json.Number) map[uint64]string {
 	t.Helper()
 	texts := map[uint64]string{}

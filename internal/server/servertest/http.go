@@ -22,7 +22,7 @@ func (s *Server) Get(t *testing.T, path string) Response {
 	return ReadResponse(t, resp)
 }
 
-// Post calls a method with only the given headers. fields has their names and values in turn.
+// Post calls a method without adding a token. fields holds alternating header names and values.
 func (s *Server) Post(t *testing.T, method, body string, fields ...string) Response {
 	t.Helper()
 	req, err := http.NewRequest(http.MethodPost, s.HTTPURL()+"/v1/"+method, strings.NewReader(body))
@@ -49,7 +49,7 @@ func ReadResponse(t *testing.T, resp *http.Response) Response {
 	return Response{resp, string(text)}
 }
 
-// Want ends the test unless the response has the status and contains part.
+// Want calls t.Fatal unless the response has the given status and its body contains part.
 func (a Response) Want(t *testing.T, status int, part string) Response {
 	t.Helper()
 	if a.StatusCode != status || !strings.Contains(a.Text, part) {
@@ -58,7 +58,7 @@ func (a Response) Want(t *testing.T, status int, part string) Response {
 	return a
 }
 
-// Field returns the value of the first JSON field with a name, at any depth.
+// Field returns the value of the first JSON field called name, at any depth.
 func (a Response) Field(name string) string {
 	return regexp.MustCompile(`"` + name + `":"?([^",}]+)`).FindStringSubmatch(a.Text)[1]
 }

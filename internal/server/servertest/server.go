@@ -1,5 +1,5 @@
-// Package servertest starts whole servers inside a test process and calls them as a client would. It has the helpers that
-// the tests of internal/cli and test/server share.
+// Package servertest runs complete servers inside a test process and calls them as a client would. The
+// tests in internal/cli and test/server share these helpers.
 package servertest
 
 import (
@@ -22,8 +22,8 @@ type Server struct {
 	Dir string // the data directory
 }
 
-// Start starts a server, which stops when the test ends. It returns an error if the server refuses its configuration or
-// its data directory.
+// Start starts a server that stops when the test ends. It returns an error if the server rejects its
+// configuration or data directory.
 func Start(t testing.TB, c config.Config) (*Server, error) {
 	t.Helper()
 	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
@@ -34,7 +34,7 @@ func Start(t testing.TB, c config.Config) (*Server, error) {
 	s := &Server{n, c.DataDir}
 	t.Cleanup(func() {
 		s.Close(t)
-		s.Node = nil // Package testing keeps the cleanup functions of a parallel test until all tests have ended.
+		s.Node = nil // Free the node: package testing retains a parallel test's cleanup functions until all tests end.
 	})
 	return s, nil
 }
@@ -55,7 +55,7 @@ func StartNode(t testing.TB, dir, name string, set ...string) (*Server, error) {
 // settings.
 func Config(t testing.TB, dir string, set ...string) config.Config {
 	t.Helper()
-	var environ []string // Secrets are refused in flags.
+	var environ []string // Secrets are not allowed in flags.
 	for _, hook := range []string{"webhook", "scanner", "review.webhook"} {
 		if strings.Contains(strings.Join(set, " "), "tenants.demo."+hook+".url=") {
 			environ = append(environ, "KITH_TENANTS__DEMO__"+strings.ToUpper(strings.ReplaceAll(hook, ".", "__"))+"__SECRET=whsec_"+strings.Repeat("c2VjcmV0", 6))
@@ -71,7 +71,8 @@ func Flags(dir string, set ...string) config.Flags {
 	return config.Flags{DataDir: dir, Set: append([]string{
 		"listen.ws=127.0.0.1:0", "listen.tcp=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.internal=127.0.0.1:0", "max_connections=200", "http.max_conns=200",
 		"storage.min_free_bytes=0", "storage.cache_bytes=1MiB", "storage.mem_table_bytes=1MiB",
-		// For an overloaded machine. A shutdown still fails if it waits the 30 s for a stalled transfer.
+		// These timeouts allow for an overloaded machine, but still catch a shutdown that waits 30 seconds
+		// for a stalled transfer.
 		"shutdown_timeout=25s", "http.call_timeout=1m", "http.header_timeout=15s",
 	}, set...)}
 }

@@ -10,7 +10,7 @@ import (
 	"kith/internal/monitor"
 )
 
-// An age is what is known and said about how old somebody is.
+// An age holds a user's age status and any reports that the user is underage.
 type age struct {
 	Band        string      `json:"band"`
 	Checked     bool        `json:"checked"`
@@ -45,7 +45,7 @@ func (t tenant) age(id string) (*age, error) {
 
 func (t tenant) asksAge() bool { return user.AskAge.Of(t.Host.Policy(t.number)) }
 
-// reportedUser is a user who was reported as too young.
+// reportedUser is a user who was reported as underage.
 type reportedUser struct {
 	ID      string    `json:"id"`
 	Since   time.Time `json:"since"`
@@ -53,12 +53,12 @@ type reportedUser struct {
 	Frozen  bool      `json:"frozen"`
 }
 
-// reportedUsers lists the people who were reported as too young.
+// reportedUsers lists the users who were reported as underage.
 func (c *Console) reportedUsers(operator string, req listRequest) (page[reportedUser], error) {
 	p := page[reportedUser]{Items: []reportedUser{}}
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordInspection("listed people who may be too young", entity.Ref{})
+		err = t.recordInspection("listed users reported as underage", entity.Ref{})
 	}
 	if err != nil {
 		return p, err
@@ -77,15 +77,16 @@ func (c *Console) reportedUsers(operator string, req listRequest) (page[reported
 	return p, nil
 }
 
-// ageNotices says that somebody waits for a decision. It names nobody, so it is no look at people.
+// ageNotices returns a notice if underage reports await review. The notice identifies no user, so it needs
+// no audit record.
 func (t tenant) ageNotices() []monitor.Notice {
 	if !t.asksAge() {
 		return nil
 	}
-	n := monitor.Notice{What: "Somebody in " + t.name + " may be too young", Why: "People have reported them. Check their age.", Page: "ages", Tenant: t.name}
+	n := monitor.Notice{What: "A user in " + t.name + " may be underage", Why: "Review the reports and verify the user's age.", Page: "ages", Tenant: t.name}
 	switch reply, err := t.call("", &pb.ListAgeReportedRequest{Limit: 1}); {
 	case err != nil:
-		n.What, n.Why = "The reports about ages in "+t.name+" cannot be read", err.Error()
+		n.What, n.Why = "Age reports in "+t.name+" cannot be read", err.Error()
 	case len(reply.(*pb.ListAgeReportedResponse).People) == 0:
 		return nil
 	}
@@ -96,17 +97,17 @@ type correctAgeRequest struct {
 	userRequest
 	BirthDate string `json:"birth_date"`
 	Country   string `json:"country"`
-	Erase     bool   `json:"erase"` // if they are too young
+	Erase     bool   `json:"erase"` // erase the user if underage
 }
 
 func (c *Console) correctAge(operator string, req correctAgeRequest) (none, error) {
 	what := "correct an age"
 	if req.Erase {
-		what = "erase a child"
+		what = "erase an underage user"
 	}
 	return c.act(operator, req.userRequest, what, "", &pb.CorrectAgeRequest{UserId: req.User, BirthDate: req.BirthDate, Country: req.Country, Erase: req.Erase})
 }
 
 func (c *Console) dismissReports(operator string, req userRequest) (none, error) {
-	return c.act(operator, req, "dismiss reports about an age", "", &pb.DismissAgeReportsRequest{UserId: req.User})
+	return c.act(operator, req, "dismiss age reports", "", &pb.DismissAgeReportsRequest{UserId: req.User})
 }

@@ -14,9 +14,9 @@ type budgetList struct {
 type budget struct {
 	Resource     string      `json:"resource"` // "writes" or "uploads"
 	Bytes        int64       `json:"bytes"`
-	TenantLimit  int64       `json:"tenant_limit"`  // in bytes; 0: no limit
-	AccountLimit int64       `json:"account_limit"` // in bytes; 0: no limit
-	Top          []topWriter `json:"top"`           // the largest first
+	TenantLimit  int64       `json:"tenant_limit"`  // in bytes; zero means unlimited
+	AccountLimit int64       `json:"account_limit"` // in bytes; zero means unlimited
+	Top          []topWriter `json:"top"`           // highest usage first
 }
 
 type topWriter struct {
@@ -29,7 +29,7 @@ func (c *Console) budgets(operator string, req tenantRequest) (all budgetList, e
 	if err != nil {
 		return all, err
 	}
-	if err := t.recordInspection("listed the largest writers", entity.Ref{}); err != nil {
+	if err := t.recordInspection("listed top storage users", entity.Ref{}); err != nil {
 		return all, err
 	}
 	usage, err := c.Host.BudgetUsage(t.number)

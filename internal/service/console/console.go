@@ -19,31 +19,31 @@ import (
 	"kith/internal/service/webhooks"
 )
 
-// A Server is what does not change while a server runs.
+// A Server holds the server details that do not change at run time.
 type Server struct {
-	Name    string    `json:"name"` // of its machine
+	Name    string    `json:"name"` // node name or host name
 	Version string    `json:"version"`
 	Started time.Time `json:"started"`
 	Tenants []string  `json:"tenants"` // sorted
-	Socket  string    `json:"socket"`  // the operator's
-	Mailbox bool      `json:"mailbox"` // it is a development server that has one
+	Socket  string    `json:"socket"`  // path of the operator socket
+	Mailbox bool      `json:"mailbox"` // whether the development mailbox is enabled
 }
 
-// A Setting is a key of the configuration, without secrets.
+// A Setting is one configuration key and its value, with secrets redacted.
 type Setting struct {
 	Key     string `json:"key"`
-	Value   string `json:"value"`             // as in the file
-	Default string `json:"default,omitempty"` // if it differs
-	Next    string `json:"next,omitempty"`    // after a restart, if it differs
+	Value   string `json:"value"`             // in TOML syntax
+	Default string `json:"default,omitempty"` // omitted if equal to Value
+	Next    string `json:"next,omitempty"`    // the value after a restart; omitted if equal to Value
 	About   string `json:"about,omitempty"`
 }
 
-// A Console has the parts of a server that it shows. It is safe for concurrent use.
+// A Console serves the console API from a server's components. It is safe for concurrent use.
 type Console struct {
 	Server   Server
 	Host     *cluster.Node
 	Admin    httpapi.Admin
-	Notices  func() []monitor.Notice // about the process
+	Notices  func() []monitor.Notice // returns server-level problems
 	Monitor  *monitor.Monitor
 	Log      *monitor.Log
 	Webhooks *webhooks.Worker
@@ -56,10 +56,10 @@ type Console struct {
 	stats  tableStats
 }
 
-// none is a request or an answer without fields.
+// none is an empty request or response.
 type none = struct{}
 
-// Handlers returns everything that can be asked, by its path.
+// Handlers returns the console's endpoints, keyed by path under /admin/.
 func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 	return map[string]httpapi.ConsoleHandler{
 		"overview":             httpapi.JSONHandler(c.overview),
@@ -95,7 +95,7 @@ func listOf[T any](name string, all func() []T) httpapi.ConsoleHandler {
 
 // An OverviewRequest is the body of POST /admin/overview.
 type OverviewRequest struct {
-	Span string `json:"span"` // of the chart: "hour", "day" or "month"; empty: no chart
+	Span string `json:"span"` // chart range: "hour", "day" or "month"; empty for no chart
 }
 
 // An Overview is the response of POST /admin/overview.
@@ -105,7 +105,7 @@ type Overview struct {
 	monitor.Report
 }
 
-// maxCounted bounds the dead letters that the overview counts, every few seconds.
+// maxCounted caps the dead letter count, because the overview is polled every few seconds.
 const maxCounted = 1000
 
 func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error) {
@@ -117,26 +117,27 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	for _, name := range c.Server.Tenants {
 		number, _ := c.Host.Tenant(name)
 		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
-			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook of " + name + " fails", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
+			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook for " + name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
 		}
 		t := tenant{Console: c, name: name, number: number}
 		o.Notices = append(append(o.Notices, t.reportNotices()...), t.ageNotices()...)
 	}
 	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
-	case err != nil: // The rest is needed most when the store is damaged.
+	case err != nil: // Still return the overview, which matters most when the store is damaged.
 		o.Notices = append(o.Notices, monitor.Notice{What: "The dead letters cannot be read", Why: err.Error(), Page: "log"})
 	case o.DeadLetters > 0:
-		o.Notices = append(o.Notices, monitor.Notice{What: "There are dead letters", Why: "They could not be delivered, and wait until you replay them.", Page: "deadletters"})
+		o.Notices = append(o.Notices, monitor.Notice{What: "There are dead letters", Why: "Some commands or webhook events could not be " +
+			"delivered. Fix the cause, then replay them.", Page: "deadletters"})
 	}
 	return o, nil
 }
 
 // tenantRequest is the part of a request that selects a tenant.
 type tenantRequest struct {
-	Tenant string `json:"tenant"` // empty: the only one
+	Tenant string `json:"tenant"` // optional if there is only one tenant
 }
 
-// A tenant is the one that an operator asks about.
+// A tenant is a Console scoped to one operator and one tenant.
 type tenant struct {
 	*Console
 	operator, name string
@@ -149,7 +150,7 @@ func (c *Console) tenant(operator string, req tenantRequest) (tenant, error) {
 	}
 	number, ok := c.Host.Tenant(req.Tenant)
 	if !ok {
-		return tenant{}, entity.Errorf(entity.NotFound, "tenant must be one of: %s", strings.Join(c.Server.Tenants, ", "))
+		return tenant{}, errConsoleTenantNotFound.With(strings.Join(c.Server.Tenants, ", "))
 	}
 	return tenant{c, operator, req.Tenant, number}, nil
 }

@@ -15,11 +15,11 @@ type conversationInfo struct {
 	ID       uint64        `json:"id"`
 	Type     string        `json:"type"`
 	Name     string        `json:"name,omitempty"`
-	Size     uint32        `json:"size"`     // members
-	Messages uint64        `json:"messages"` // that were ever sent
+	Size     uint32        `json:"size"`     // number of members
+	Messages uint64        `json:"messages"` // total number ever sent
 	Created  time.Time     `json:"created,omitzero"`
-	Active   time.Time     `json:"active,omitzero"`   // its last event
-	Members  *page[member] `json:"members,omitempty"` // not in lists
+	Active   time.Time     `json:"active,omitzero"`   // time of the last event
+	Members  *page[member] `json:"members,omitempty"` // omitted in lists
 }
 
 type member struct {
@@ -42,7 +42,7 @@ func (c *Console) conversations(operator string, req listRequest) (page[*convers
 }
 
 type conversationRequest struct {
-	listRequest        // of its members
+	listRequest        // paginates the members
 	ID          uint64 `json:"id"`
 }
 
@@ -61,9 +61,9 @@ func (c *Console) conversation(operator string, req conversationRequest) (found 
 	case err != nil:
 		return nil, err
 	case found == nil:
-		return nil, entity.Errorf(entity.NotFound, "%s has no conversation with this number", t.name)
+		return nil, errConsoleConversationNotFound.With(t.name)
 	}
-	return found, t.recordInspection("looked at the members of a conversation", ref)
+	return found, t.recordInspection("viewed conversation members", ref)
 }
 
 func members(v *entity.View, after uint64) *page[member] {
@@ -81,14 +81,14 @@ func members(v *entity.View, after uint64) *page[member] {
 
 type liveRequest struct {
 	listRequest
-	Who string `json:"who"` // any text that tells this page from others
+	Who string `json:"who"` // an arbitrary ID that is unique to the browser tab
 }
 
-// live is the tail, without the field that asks for messages.
+// live returns recent events like `kith tail --all`, but never includes message content.
 func (c *Console) live(operator string, req liveRequest) (httpapi.TailResult, error) {
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordInspection("watched who does what, without content", entity.Ref{})
+		err = t.recordInspection("watched live activity, without content", entity.Ref{})
 	}
 	if err != nil {
 		return httpapi.TailResult{}, err

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	// inspectionDedupWindow is for how long looking at the same thing again is not recorded again.
+	// inspectionDedupWindow is the period in which repeated views of the same data share one audit record.
 	inspectionDedupWindow = 10 * time.Minute
-	// pageSize is the length of a list, and maxPassed bounds the entities that are read for it. Some are
-	// in no list, such as people who were erased.
+	// pageSize is the number of items per page. maxPassed limits the entities scanned per page, including
+	// skipped ones such as erased users.
 	pageSize, maxPassed = 50, 1000
 )
 
-// recentInspections holds the inspections of the last few minutes.
+// recentInspections holds recent audit records for deduplication.
 type recentInspections struct {
-	mu sync.Mutex // guards at, and is held while one is recorded
+	mu sync.Mutex // guards at; held while writing a record
 	at map[entity.AuditRecord]time.Time
 }
 
@@ -34,7 +34,7 @@ func (t tenant) inspection(reason string, about entity.Ref) entity.AuditRecord {
 	return i
 }
 
-// recordInspection returns when it is durable that the operator looks at something.
+// recordInspection writes an audit record of the operator's access and waits until it is durable.
 func (t tenant) recordInspection(reason string, about entity.Ref) error {
 	i, l := t.inspection(reason, about), &t.recent
 	l.mu.Lock()
@@ -53,8 +53,8 @@ func (t tenant) recordInspection(reason string, about entity.Ref) error {
 	return err
 }
 
-// Name returns what an inspection was about as an operator writes it. Whoever has the id of an erased person
-// now is somebody else.
+// Name returns the subject of an audit record as "u:<user id>" or "c:<conversation id>". It returns "a
+// former user" for an erased user, even if a new account has reused the ID.
 func (c *Console) Name(i entity.AuditRecord) string {
 	ref, ok := entity.ParseRef(i.About)
 	switch {
@@ -85,16 +85,16 @@ func (c *Console) browse(ref entity.Ref, look func(*entity.View)) error {
 // A listRequest asks for a page of a list.
 type listRequest struct {
 	tenantRequest
-	After uint64 `json:"after"` // next of the page before
+	After uint64 `json:"after"` // the previous page's Next
 }
 
-// A page is a part of a list, in the order of the store.
+// A page is one page of a list, in storage order.
 type page[T any] struct {
 	Items []T    `json:"items"`
-	Next  uint64 `json:"next,omitempty"` // missing: this is the last page
+	Next  uint64 `json:"next,omitempty"` // omitted on the last page
 }
 
-// list returns a page of the entities of a kind. item returns nil for one that is left out.
+// list returns a page of entities of the given kind. item returns nil to skip an entity.
 func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, reason string, item func(*entity.View) *T) (page[*T], error) {
 	p := page[*T]{Items: []*T{}}
 	t, err := c.tenant(operator, req.tenantRequest)
@@ -121,7 +121,8 @@ func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, rea
 	return p, err
 }
 
-// timeFromMillis converts Unix milliseconds; 0 becomes the zero time, which JSON leaves out.
+// timeFromMillis converts Unix milliseconds to a time. Zero becomes the zero time, which omitzero fields
+// omit.
 func timeFromMillis(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}

@@ -19,9 +19,10 @@ import (
 	"kith/internal/service/files"
 )
 
-// The console shows content only here, and only of the cases that are for the operator.
+// This is the only part of the console that shows message content, and only for cases assigned to the
+// operator.
 
-// chunkBytes is how much of a file one answer has.
+// chunkBytes limits the file data in one response.
 const chunkBytes = 4 << 20
 
 // pendingCase is a report that awaits the operator's decision.
@@ -36,7 +37,7 @@ type pendingCase struct {
 
 type reportsRequest struct {
 	tenantRequest
-	After string `json:"after"` // next of the page before
+	After string `json:"after"` // the previous page's Next
 }
 
 // pendingCases is a page of pending cases.
@@ -66,15 +67,16 @@ func (c *Console) reports(operator string, req reportsRequest) (pendingCases, er
 	return p, nil
 }
 
-// place returns nil for a conversation that is damaged: that must not hide the other reports.
+// place describes a conversation, or returns nil if it cannot be read.
 func (t tenant) place(id uint64) (found *conversationInfo) {
-	_ = t.browse(entity.Conversation(t.number, id), func(v *entity.View) { found = conversationInfoOf(v) }) // See above.
+	_ = t.browse(entity.Conversation(t.number, id), func(v *entity.View) { found = conversationInfoOf(v) }) // One damaged conversation must not hide other reports.
 	return found
 }
 
-// reportNotices says that reports wait. It names nobody, so it is no look at people.
+// reportNotices returns a notice if reports await review. The notice identifies no user, so it needs no
+// audit record.
 func (t tenant) reportNotices() []monitor.Notice {
-	n := monitor.Notice{What: "Reports wait for you in " + t.name, Page: "reports", Tenant: t.name}
+	n := monitor.Notice{What: "Reports need review in " + t.name, Page: "reports", Tenant: t.name}
 	reply, err := t.call("", &pb.WaitingReportsRequest{Limit: 1})
 	if err != nil {
 		n.What, n.Why = "The reports in "+t.name+" cannot be read", err.Error()
@@ -84,7 +86,7 @@ func (t tenant) reportNotices() []monitor.Notice {
 	if all.GetSevere()+all.GetOthers() == 0 {
 		return nil
 	}
-	n.Why = fmt.Sprintf("About danger to a child or something illegal: %d. Others: %d.", all.Severe, all.Others)
+	n.Why = fmt.Sprintf("Child safety or illegal content: %d. Other: %d.", all.Severe, all.Others)
 	return []monitor.Notice{n}
 }
 
@@ -94,7 +96,7 @@ type caseRequest struct {
 	Case         uint64 `json:"case"`
 }
 
-// findCase returns a case that is for the operator, when it is durable that they look at it.
+// findCase returns a case assigned to the operator, after recording the access in the audit log.
 func (c *Console) findCase(operator string, req caseRequest) (tenant, *pb.ReportCaseItem, error) {
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
@@ -106,9 +108,9 @@ func (c *Console) findCase(operator string, req caseRequest) (tenant, *pb.Report
 	}
 	found := reply.(*pb.ListReportsResponse).Cases
 	if len(found) == 0 || found[0].Id != req.Case || !found[0].About.ForOperator {
-		return t, nil, entity.Errorf(entity.NotFound, "no such report waits for you; it may have been decided")
+		return t, nil, errConsoleReportNotFound
 	}
-	return t, found[0], t.recordInspection("looked at a report", entity.Conversation(t.number, req.Conversation))
+	return t, found[0], t.recordInspection("viewed a report", entity.Conversation(t.number, req.Conversation))
 }
 
 type openCase struct {
@@ -130,7 +132,7 @@ func (c *Console) report(operator string, req caseRequest) (openCase, error) {
 type fileChunkRequest struct {
 	caseRequest
 	Ref  string `json:"ref"`
-	From uint32 `json:"from"` // number of the piece
+	From uint32 `json:"from"` // zero-based chunk index
 }
 
 // fileChunk is a part of a reported file.
@@ -147,7 +149,7 @@ func (c *Console) reportedFile(operator string, req fileChunkRequest) (fileChunk
 		return fileChunk{}, err
 	}
 	if !slices.Contains(conversation.Files(item.Content), req.Ref) {
-		return fileChunk{}, entity.Errorf(entity.NotFound, "the report has no such file")
+		return fileChunk{}, errConsoleReportFileNotFound
 	}
 	f, err := c.Files.Find(entity.KeyCaller(t.number, actsAs, ""), &pb.FilePlace{Ref: req.Ref, ConversationId: req.Conversation}, files.Original)
 	if err != nil {
@@ -155,7 +157,7 @@ func (c *Console) reportedFile(operator string, req fileChunkRequest) (fileChunk
 	}
 	from := int64(req.From) * chunkBytes
 	if from >= f.Bytes {
-		return fileChunk{}, entity.Errorf(entity.Invalid, "the file has no such piece")
+		return fileChunk{}, entity.ErrFieldInvalid.With("from", "is past the end of the file")
 	}
 	body, err := f.Open(from, min(chunkBytes, f.Bytes-from), func() error { return nil })
 	if err != nil {
@@ -167,11 +169,11 @@ func (c *Console) reportedFile(operator string, req fileChunkRequest) (fileChunk
 
 type decideRequest struct {
 	caseRequest
-	Do     string `json:"do"`     // "remove" and "dismiss" close the case; "hide" and "dissolve" are about its tribe
-	Reason string `json:"reason"` // for "remove"; the author reads it
+	Do     string `json:"do"`     // "remove" and "dismiss" close the case; "hide" and "dissolve" apply to its tribe
+	Reason string `json:"reason"` // for "remove"; shown to the author
 }
 
-// decide is recorded first, like act.
+// decide applies the operator's decision to a case. Like act, it writes the audit record first.
 func (c *Console) decide(operator string, req decideRequest) (none, error) {
 	t, _, err := c.findCase(operator, req.caseRequest)
 	if err != nil {
@@ -181,15 +183,15 @@ func (c *Console) decide(operator string, req decideRequest) (none, error) {
 	var call proto.Message
 	switch id := req.Conversation; req.Do {
 	case "remove":
-		what, call = "remove what was reported", &pb.DecideReportRequest{ConversationId: id, CaseId: req.Case, Remove: true, Reason: req.Reason}
+		what, call = "remove reported content", &pb.DecideReportRequest{ConversationId: id, CaseId: req.Case, Remove: true, Reason: req.Reason}
 	case "dismiss":
 		what, call = "close a report", &pb.DecideReportRequest{ConversationId: id, CaseId: req.Case}
 	case "hide":
 		what, call = "hide a tribe", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN}
 	case "dissolve":
-		what, call = "dissolve a tribe", &pb.DissolveRequest{ConversationId: id}
+		what, call = "delete a tribe", &pb.DissolveRequest{ConversationId: id}
 	default:
-		return none{}, entity.Errorf(entity.Invalid, "do must be remove, dismiss, hide or dissolve")
+		return none{}, entity.ErrFieldInvalid.With("do", "must be remove, dismiss, hide or dissolve")
 	}
 	if err = c.Host.RecordAudit(t.inspection("asked to "+what, entity.Conversation(t.number, req.Conversation))); err == nil {
 		_, err = t.call("", call)

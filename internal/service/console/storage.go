@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// statsRows is how many rows one question counts. So counting stops when nobody looks. 250,000 take
-	// about 50 ms (BenchmarkCrowd).
+	// statsRows is the number of rows that one request counts, so counting stops when the page is closed.
+	// 250,000 rows take about 50 ms (BenchmarkCrowd).
 	statsRows = 250_000
-	// statsTTL is for how long a count is shown, for each question that it has taken. A large store is
-	// counted rarely.
+	// statsTTL is the cache lifetime of a finished count, multiplied by the number of requests that it
+	// took. Larger stores are therefore recounted less often.
 	statsTTL = 10 * time.Second
 	// maxBackups limits the backups on the page.
 	maxBackups = 100
@@ -28,16 +28,16 @@ const (
 
 // tableStats holds the progress and results of counting each table's rows.
 type tableStats struct {
-	mu sync.Mutex // guards what is below, and is held while rows are counted
+	mu sync.Mutex // guards the fields below; held while counting
 	entity.TableStats
 	pieces int
-	at     time.Time // of the last piece
+	at     time.Time // when the last batch was counted
 }
 
 type tables struct {
-	Counted float64   `json:"counted"` // the share of the store. Below 1 the sizes are estimates: ask again
+	Counted float64   `json:"counted"` // fraction of the store counted; sizes are estimates until it reaches 1
 	At      time.Time `json:"at"`
-	Tables  []table   `json:"tables"` // of all tenants together, the largest first
+	Tables  []table   `json:"tables"` // totals across all tenants, largest first
 }
 
 type table struct {
@@ -45,7 +45,7 @@ type table struct {
 	Rows     int64  `json:"rows"`
 	Bytes    int64  `json:"bytes"`
 	Purpose  string `json:"purpose"`
-	Kept     string `json:"kept"` // by the policy of the tenant in the request
+	Kept     string `json:"kept"` // retention under the requested tenant's policy
 	Exported bool   `json:"exported"`
 	Erased   bool   `json:"erased"`
 }
@@ -77,23 +77,23 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 	return all, err
 }
 
-// retentionText says when a row goes at the latest, in the words that people read if they read about the table.
+// retentionText describes a table's maximum retention, reusing the user-facing wording where it exists.
 func retentionText(d *pb.Table, pol *policy.Policy) string {
 	switch {
 	case d.Keep == "" && d.At != "":
-		return "Until its own end, if it has one"
+		return "Until it expires, if an expiration is set"
 	case d.Keep == "" && d.Retention == pb.Table_WITH_ENTITY && d.Export == "":
 		return "No time limit"
 	}
 	return strings.Replace(legal.RetentionOf(d, pol), "your", "the", 1)
 }
 
-// isErasedWithUser reports whether what a table has about somebody goes with them.
+// isErasedWithUser reports whether erasing a user deletes that user's rows in the table.
 func isErasedWithUser(name string, d *pb.Table, pol *policy.Policy) bool {
 	return d.Erase == pb.Erase_DELETE || name == "Log" && policy.KeyOf("account_delete_messages").Value(pol) == true
 }
 
-// BackupStatus is the data of the page "Backups".
+// BackupStatus is the data for the console's Backups page.
 type BackupStatus struct {
 	Destination string        `json:"destination"`
 	Schedule    string        `json:"schedule"`

@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// actsAs is who people read in their security log when an operator has done something to their account.
+// actsAs is the name shown in a user's security log for actions taken in the console.
 const actsAs = "the operator"
 
 type person struct {
@@ -20,10 +20,10 @@ type person struct {
 	Username     string    `json:"username,omitempty"`
 	Online       bool      `json:"online"`
 	Created      time.Time `json:"created,omitzero"`
-	Used         time.Time `json:"used,omitzero"` // the day
+	Used         time.Time `json:"used,omitzero"` // last use, accurate to the day
 	SuspendedFor string    `json:"suspended_for,omitempty"`
-	Devices      []device  `json:"devices,omitzero"` // not in lists
-	Age          *age      `json:"age,omitempty"`    // not in lists
+	Devices      []device  `json:"devices,omitzero"` // omitted in lists
+	Age          *age      `json:"age,omitempty"`    // omitted in lists
 }
 
 type device struct {
@@ -31,7 +31,7 @@ type device struct {
 	Name      string    `json:"name,omitempty"`
 	App       string    `json:"app,omitempty"`
 	Added     time.Time `json:"added,omitzero"`
-	Connected time.Time `json:"connected,omitzero"` // the hour
+	Connected time.Time `json:"connected,omitzero"` // last connection, accurate to the hour
 }
 
 func (c *Console) person(v *entity.View) *person {
@@ -57,7 +57,7 @@ type userRequest struct {
 
 type findRequest struct {
 	userRequest
-	Username string `json:"username"` // instead of the id. Usernames change hands, so no action takes one
+	Username string `json:"username"` // alternative to User, for lookups only because usernames can change owners
 }
 
 func (c *Console) user(operator string, req findRequest) (*person, error) {
@@ -79,7 +79,7 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, t.recordInspection("looked at a user", entity.User(t.number, p.ID))
+	return p, t.recordInspection("viewed a user", entity.User(t.number, p.ID))
 }
 
 func (t tenant) withDevices(id string) (p *person, err error) {
@@ -91,10 +91,10 @@ func (t tenant) withDevices(id string) (p *person, err error) {
 		for key, d := range user.Devices.Scan(v, nil) {
 			p.Devices = append(p.Devices, device{key.Device, entity.DeviceName(d.Model, d.Os), d.App, timeFromMillis(d.AddedAt), timeFromMillis(d.ConnectedAt)})
 		}
-		p.Online = p.Online && len(p.Devices) > 0 // Presence waits a moment for somebody to come back.
+		p.Online = p.Online && len(p.Devices) > 0 // Presence lingers briefly after the last device is signed out.
 	})
 	if p == nil && err == nil {
-		err = entity.Errorf(entity.NotFound, "nobody in %s has this id", t.name)
+		err = errConsoleUserNotFound.With(t.name)
 	}
 	return p, err
 }
@@ -115,7 +115,7 @@ func (c *Console) signOut(operator string, req signOutRequest) (none, error) {
 
 type suspendRequest struct {
 	userRequest
-	Reason string `json:"reason"` // which the person reads
+	Reason string `json:"reason"` // shown to the user
 }
 
 func (c *Console) suspend(operator string, req suspendRequest) (none, error) {
@@ -126,8 +126,8 @@ func (c *Console) reinstate(operator string, req userRequest) (none, error) {
 	return c.act(operator, req, "reinstate a user", "", &pb.ReinstateUserRequest{UserId: req.User})
 }
 
-// act calls a method as a server key would, as a user or as the tenant. It is recorded first, so the record
-// says what was asked for, and not whether it happened.
+// act calls a method with server key privileges, on behalf of the user as, or of the tenant if as is
+// empty. It writes the audit record first, so the record shows the attempt rather than the outcome.
 func (c *Console) act(operator string, on userRequest, what, as string, req proto.Message) (none, error) {
 	t, err := c.tenant(operator, on.tenantRequest)
 	if err == nil {

@@ -9,7 +9,7 @@ import (
 
 type webhook struct {
 	Configured bool `json:"configured"`
-	Waiting    int  `json:"waiting"` // conversations with events that are not delivered yet
+	Waiting    int  `json:"waiting"` // number of conversations with undelivered events
 	webhooks.Status
 }
 
@@ -27,12 +27,12 @@ func (c *Console) webhooks(operator string, req tenantRequest) (w webhook, err e
 // redeliverRequest asks to deliver a webhook event again.
 type redeliverRequest struct {
 	tenantRequest
-	ConversationID uint64 `json:"conversation_id"` // 0: only what is waiting
+	ConversationID uint64 `json:"conversation_id"` // zero retries only pending events
 	Seq            uint64 `json:"seq"`
 }
 
-// redeliver tries everything that waits now, and repeats one of the latest attempts. It takes no other event:
-// the console must not be a way to send old messages anywhere.
+// redeliver immediately retries all pending events, and optionally resends one recently attempted event.
+// It rejects older events so that the console cannot be used to exfiltrate message history.
 func (c *Console) redeliver(operator string, req redeliverRequest) (none, error) {
 	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
@@ -41,13 +41,13 @@ func (c *Console) redeliver(operator string, req redeliverRequest) (none, error)
 	status, _ := c.Webhooks.Status(t.number)
 	named := req.ConversationID != 0
 	if named && !slices.ContainsFunc(status.Attempts, func(a webhooks.Attempt) bool { return a.ConversationID == req.ConversationID && a.Seq == req.Seq }) {
-		return none{}, entity.Errorf(entity.NotFound, "this event is not among the latest attempts any more")
+		return none{}, errWebhookAttemptNotFound
 	}
 	c.Webhooks.Resume(t.number)
 	event := entity.JournalEntry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
 	owed, err := c.Host.PendingEvents(webhooks.ConsumerName, t.number, true)
 	if err == nil && named && !slices.Contains(owed, event) {
-		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
+		c.Webhooks.Handle(event, func(error) {}) // The result appears in the list of attempts.
 	}
 	return none{}, err
 }

@@ -1,0 +1,37 @@
+package server
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errBackupInProgress = entity.DefineError(entity.Conflict, "backup_in_progress",
+		"another backup is in progress; try again when it finishes")
+	errBackupPathNotAllowed = entity.DefineError(entity.Denied, "backup_path_not_allowed",
+		"backups are only written to {destination}; use a name without a path, or change backup.dir or backup.s3")
+	errInvalidBackupName = entity.DefineError(entity.Invalid, "invalid_backup_name",
+		"a backup name must be at most {limit} bytes long and contain no control characters")
+	errBackupNameReserved = entity.DefineError(entity.Invalid, "backup_name_reserved",
+		"the name {name} is reserved; use another name")
+	errBackupExists = entity.DefineError(entity.Conflict, "backup_exists",
+		"the backup {name} already exists; use another name")
+	errRehearsalCannotCluster = entity.DefineError(entity.Conflict, "rehearsal_cannot_cluster",
+		"a rehearsal cannot be part of a cluster; restore without --rehearsal")
+	errErasureStillRunning = entity.DefineError(entity.Unknown, "erasure_still_running",
+		"the user is signed out, but their data is still being deleted; check the server log for errors")
+	errFilesCheckInProgress = entity.DefineError(entity.Conflict, "files_check_in_progress",
+		"another file check is in progress; try again when it finishes")
+	errTenantNotConfigured = entity.DefineError(entity.NotFound, "tenant_not_configured",
+		"the tenant {tenant} does not exist; check the server's configuration")
+	errInvalidOperatorArgument = entity.DefineError(entity.Invalid, "invalid_operator_argument",
+		"invalid argument: {detail}")
+	errUnknownMark = entity.DefineError(entity.Invalid, "unknown_mark",
+		"unknown mark \"{mark}\"; choose verified, staff, scam, fake or none")
+	errUnknownKeyScope = entity.DefineError(entity.Invalid, "unknown_key_scope",
+		"unknown scope \"{scope}\"; choose read, write, users, sign_in, system or moderate")
+	errRehearsalIsolated = entity.DefineError(entity.Unsupported, "rehearsal_isolated",
+		"a rehearsal cannot contact external servers")
+	errSearchIndexDisabled = entity.DefineError(entity.Conflict, "search_index_disabled",
+		"this server has no search index, because search = false is set or the disk was full at startup")
+	errErasureListWriteFailed = entity.DefineError(entity.Overloaded, "erasure_list_write_failed",
+		"the erasure list could not be written; check the server log")
+)
