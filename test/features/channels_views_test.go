@@ -176,7 +176,7 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 		}, "has -1 views by 1 viewers"},
 		{"views of nothing", func(rows *sim.Model, ref entity.Ref) {
 			rows.Commit([]entity.Write{{Key: wideKey(ref, viewTable, place(0, first-2)), End: wideKey(ref, viewTable, place(0, first))}})
-		}, "1 views are of events before the first"},
+		}, "view deltas sum to 1 instead of 0"},
 		{"a range that does not add up", func(rows *sim.Model, ref entity.Ref) {
 			put(rows, wideKey(ref, viewTable, place(1, last>>8)), &pb.ViewChange{By: 3})
 		}, "the views of level 0 do not add up to those of level 1"},

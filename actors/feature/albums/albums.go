@@ -1,8 +1,8 @@
-// Package albums implements albums of images and videos in tribes and on pages. An album is a post,
-// and its items are rows. conversation.AlbumFilter decides who sees an item.
+// Package albums implements albums of images and videos in tribes and on pages. An album is a post, and
+// each item is a separate row. conversation.AlbumFilter decides who can see an item.
 //
-// albums.go manages albums, items.go their items, and queries.go reads both. removal_requests.go
-// lets users ask for an image of them to be removed.
+// albums.go manages albums, items.go manages their items, and queries.go reads both. removal_requests.go
+// lets users request the removal of images in which they appear.
 package albums
 
 import (
@@ -18,7 +18,7 @@ import (
 
 // Feature is the albums feature.
 var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
-	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends albums.
+	conversation.Content(entityType, conversation.ContentRules{}), // Clients cannot send this entity type directly.
 	entity.Command(create),
 	entity.Command(change),
 	entity.After(onMessageRevoked),
@@ -47,11 +47,11 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 }}
 
 const (
-	// entityType is the type of the text entity that tells clients that a text is the title of an album.
+	// entityType is the text entity type that marks a post's text as an album title.
 	entityType = "album"
-	// maxTitleChars is as long as the name of a tribe.
+	// maxTitleChars limits the length of an album title. It matches the limit for tribe names.
 	maxTitleChars = 100
-	// clearBatch is the number of items that one Step deletes. Each has up to two files and a timer.
+	// clearBatch limits the items deleted per Step. Each item can have two files and a timer to clean up.
 	clearBatch = 100
 )
 
@@ -63,7 +63,7 @@ func create(tx *entity.Tx, req *pb.CreateAlbumRequest) (*pb.CreateAlbumResponse,
 		return nil, err
 	}
 	if !conversation.HasPosts(tx) {
-		return nil, entity.Errorf(entity.Invalid, "only tribes and pages have albums")
+		return nil, errAlbumsNotSupported
 	}
 	if err := conversation.RequireRight(tx, me, pb.Right_ADD_TO_ALBUMS); err != nil {
 		return nil, err
@@ -90,23 +90,23 @@ func create(tx *entity.Tx, req *pb.CreateAlbumRequest) (*pb.CreateAlbumResponse,
 
 func mayShare(v entity.Viewer, shared bool) error {
 	if shared && conversation.Of(v).Type != pb.Conversation_TRIBE {
-		return entity.Errorf(entity.Invalid, "an album on a page cannot be shared, because its followers do not see each other")
+		return errPageAlbumNotShareable
 	}
 	return nil
 }
 
-// titleContent returns the post of an album.
+// titleContent validates title and returns the content of the album's post.
 func titleContent(v entity.Viewer, title string) (*pb.Content, error) {
 	title = strings.TrimSpace(title)
 	if n := utf8.RuneCountInString(title); n == 0 || n > maxTitleChars || strings.ContainsFunc(title, user.IsLayoutControl) {
-		return nil, entity.Errorf(entity.Invalid, "the title of an album is one line of 1 to %d characters", maxTitleChars)
+		return nil, errInvalidAlbumTitle.With(maxTitleChars)
 	}
 	all := &pb.TextEntity{Type: entityType, Length: uint32(conversation.UTF16Units(title))}
 	content := pb.TextContent(title, all)
 	return content, conversation.ValidateContent(v, content, entityType)
 }
 
-// An album is one that the caller reads.
+// album combines an album's settings and post with the caller's access to it.
 type album struct {
 	*pb.AlbumSettings
 	conversation.AlbumFilter
@@ -114,12 +114,12 @@ type album struct {
 	reader *conversation.Reader
 }
 
-// find returns an album that the caller reads.
+// find returns the album at seq, or errAlbumNotFound if it is missing or the caller cannot read it.
 func find(v entity.Viewer, seq uint64) (album, error) {
 	if a, ok := read(v, conversation.NewReader(v, v.Caller()), seq); ok {
 		return a, nil
 	}
-	return album{}, errNotFound()
+	return album{}, errAlbumNotFound
 }
 
 func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool) {
@@ -134,11 +134,7 @@ func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool
 	return album{row, reader.AlbumFilter(seq), post, reader}, true
 }
 
-func errNotFound() error {
-	return entity.Errorf(entity.NotFound, "there is no such album, or it is not for you")
-}
-
-// isCreator reports whether the caller has made the album, and is still a member.
+// isCreator reports whether the caller created the album and is still a member.
 func (a album) isCreator() bool { return a.post.By != "" && a.post.By == a.reader.Member().GetUserId() }
 
 func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse, error) {
@@ -147,7 +143,7 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 		return nil, err
 	}
 	if !a.isCreator() {
-		return nil, entity.Errorf(entity.Denied, "only the member who has made an album can change it")
+		return nil, errNotAlbumCreator
 	}
 	if _, err := conversation.RequireSender(tx); err != nil {
 		return nil, err
@@ -195,7 +191,8 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// drop deletes the albums in a range. Their items follow in other Steps, and nobody sees them meanwhile.
+// drop deletes the albums with seqs in [from, through]. Their items become unreachable immediately, and
+// later Steps delete them.
 func drop(tx *entity.Tx, from, through uint64) {
 	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
 	removalRequests.DeleteRange(tx, pb.RemovalRequestKey{Seq: from}, pb.RemovalRequestKey{Seq: through + 1})
@@ -207,7 +204,7 @@ func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsRespon
 	left := clearBatch
 	for key, entry := range conversation.AlbumEntries.ScanRange(tx, pb.AlbumEntryKey{Seq: req.From}, pb.AlbumEntryKey{Seq: req.Through + 1}) {
 		if albums.Has(tx, pb.AlbumSettingsKey{Seq: key.Seq}) {
-			break // Not possible, unless the request is a mistake.
+			break // Never delete the items of an album that still exists.
 		}
 		if left--; left < 0 {
 			tx.Continue(req)
@@ -219,7 +216,7 @@ func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsRespon
 	return &pb.ClearAlbumsResponse{}, nil
 }
 
-// check compares albums with their posts and their items.
+// check verifies that every album has a post and that its items are consistent.
 func check(v *entity.View, report func(sentence string)) {
 	for key, row := range albums.Scan(v, nil) {
 		if !conversation.MessageExists(v, key.Seq) {
@@ -227,7 +224,7 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
 			if item.Id > row.LastId || entry.Hidden && entry.RemovalRequestedAt == 0 {
-				report(fmt.Sprintf("item %d of album %d has an id that was not given, or is hidden without a removal request", item.Id, key.Seq))
+				report(fmt.Sprintf("item %d of album %d has an unassigned ID, or is hidden without a removal request", item.Id, key.Seq))
 			}
 		}
 	}

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// maxItems bounds an album, so that one Step or query can read all its rows.
+	// maxItems limits the items in an album, so that a single Step or query can read them all.
 	maxItems = 500
-	// maxItemsOfGuest bounds what somebody adds to the album of another, so that there is room for the others.
+	// maxItemsOfGuest limits the items that a user can add to another user's album, so that one
+	// contributor cannot fill it.
 	maxItemsOfGuest = maxItems / 5
-	// maxCaptionChars bounds a caption: a few sentences.
 	maxCaptionChars = 300
 )
 
@@ -34,11 +34,11 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	all := a.rows(tx)
 	switch n := len(req.Items); {
 	case n == 0 || n > conversation.MaxAlbumItemsPerCall:
-		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAlbumItemsPerCall)
+		return nil, errInvalidAlbumItemCount.With(conversation.MaxAlbumItemsPerCall)
 	case len(all)+n > maxItems:
-		return nil, entity.Errorf(entity.TooLarge, "an album has at most %d pictures and films; begin another one", maxItems)
+		return nil, errAlbumFull.With(maxItems)
 	case !a.isCreator() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsOfGuest:
-		return nil, entity.Errorf(entity.TooLarge, "you can add at most %d pictures and films to the album of somebody else; begin one of your own", maxItemsOfGuest)
+		return nil, errTooManyAlbumContributions.With(maxItemsOfGuest)
 	}
 	added, err := accept(tx, req.Seq, req.Items)
 	if err != nil {
@@ -48,7 +48,7 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	var refs []string
 	for _, entry := range added {
 		if slices.Contains(row.Barred, entry.Fingerprint) {
-			return nil, entity.Errorf(entity.Denied, "this picture or film was removed from the album, and cannot be added again")
+			return nil, errAlbumFileBanned
 		}
 		row.LastId++
 		entry.By, entry.At = a.reader.Member().Number, tx.Now().UnixMilli()
@@ -61,19 +61,21 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 	return resp, nil
 }
 
-// mayAdd returns an error unless the caller may add items. Whoever was silenced may not.
+// mayAdd returns an error unless the caller may add items. Members who are denied SEND cannot add items
+// either.
 func (a album) mayAdd(v entity.Viewer) error {
 	me := a.reader.Member()
 	switch {
 	case me == nil:
-		return entity.Errorf(entity.Denied, "only members can add to an album")
-	case !a.Shared && !a.isCreator(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // A moderator reads it past a block, but only to moderate it.
-		return entity.Errorf(entity.Denied, "only whoever has made this album can add to it")
+		return errAlbumMembersOnly
+	case !a.Shared && !a.isCreator(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // Moderators bypass blocks only to moderate.
+		return errAlbumNotShared
 	}
 	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireNotDenied(v, me, pb.Right_SEND))
 }
 
-// accept returns the rows for items, with what the server knows about their files. It asks the uploader once.
+// accept validates the items and returns their rows, including the server's file metadata. It needs only
+// one ask to the uploader's entity.
 func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEntry, error) {
 	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
 	for i, item := range given {
@@ -81,22 +83,23 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, minimalItem(item)
 		if !conversation.IsFile(cmp.Or(item.GetImage().GetMedia(), item.GetVideo().GetMedia()).GetRef()) ||
 			item.GetVideo().GetPoster() != nil && !conversation.IsFile(item.GetVideo().Poster.GetMedia().GetRef()) {
-			return nil, entity.Errorf(entity.Invalid, "an item is a picture or a film that you have uploaded to this server")
+			return nil, errInvalidAlbumFile
 		}
 		if item.GetImage().GetOnce() {
-			return nil, entity.Errorf(entity.Invalid, "a picture of an album cannot open once")
+			return nil, errAlbumItemViewOnce
 		}
 		if err := cmp.Or(validateCaption(added[i].Caption), conversation.RequireContent(tx, content)); err != nil {
 			return nil, err
 		}
 	}
-	// As one message, which has two items at least.
+	// Validate all items as one album message. That requires at least two items, so a single item is
+	// repeated.
 	all, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Album{Album: &pb.Album{Items: append(bare, bare[0])[:max(2, len(bare))]}}}, nil)
 	if err != nil {
 		return nil, err
 	}
 	refs := conversation.Files(all)
-	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs}) // Accept has got the answer.
+	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs}) // Reuses the reply that AcceptContent received.
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +111,8 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	return added, nil
 }
 
-// minimalItem returns only what the server cannot find out about an item, so that a row has a small bound.
+// minimalItem keeps only the fields of item that the server cannot derive from the file, which limits the
+// row size.
 func minimalItem(item *pb.Album_Item) *pb.Album_Item {
 	image := func(of *pb.Image) *pb.Image { return &pb.Image{Media: &pb.Media{Ref: of.GetMedia().GetRef()}} }
 	given := item.GetVideo()
@@ -124,7 +128,7 @@ func minimalItem(item *pb.Album_Item) *pb.Album_Item {
 
 func validateCaption(text string) error {
 	if utf8.RuneCountInString(text) > maxCaptionChars || strings.ContainsFunc(text, user.IsLayoutControl) {
-		return entity.Errorf(entity.Invalid, "the caption of an item is one line of at most %d characters", maxCaptionChars)
+		return errInvalidAlbumCaption.With(maxCaptionChars)
 	}
 	return nil
 }
@@ -133,13 +137,12 @@ func files(entry *pb.AlbumEntry) []string {
 	return conversation.Files(conversation.ContentOf(entry.Item))
 }
 
-// An item is a row of an album with its id.
 type item struct {
 	id uint64
 	*pb.AlbumEntry
 }
 
-// rows returns all items, also those that the caller does not see.
+// rows returns all of the album's items, including items hidden from the caller.
 func (a album) rows(v entity.Viewer) (all []item) {
 	for key, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(a.post.Seq)) {
 		all = append(all, item{key.Id, entry})
@@ -147,7 +150,7 @@ func (a album) rows(v entity.Viewer) (all []item) {
 	return all
 }
 
-// item returns an item that the caller sees.
+// item returns the item with the given ID, or an error if it is not visible to the caller.
 func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
 	if entry, ok := conversation.AlbumEntries.Get(v, pb.AlbumEntryKey{Seq: a.post.Seq, Id: id}); ok && a.Sees(entry) {
 		return entry, nil
@@ -155,7 +158,7 @@ func (a album) item(v entity.Viewer, id uint64) (*pb.AlbumEntry, error) {
 	return nil, conversation.ErrAlbumItemNotFound
 }
 
-// findItem returns an item that the caller sees, with its album.
+// findItem returns an item and its album, or an error if either is not visible to the caller.
 func findItem(v entity.Viewer, key pb.AlbumEntryKey) (album, *pb.AlbumEntry, error) {
 	a, err := find(v, key.Seq)
 	if err != nil {
@@ -165,7 +168,8 @@ func findItem(v entity.Viewer, key pb.AlbumEntryKey) (album, *pb.AlbumEntry, err
 	return a, entry, err
 }
 
-// own returns an item that the caller has added. It stays theirs when they have left, or cannot read its album any more.
+// own returns an item and reports whether the caller uploaded it. It works even if the caller has left or
+// can no longer read the album.
 func own(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, bool) {
 	me, _ := conversation.Member(v, v.Caller().User)
 	entry, ok := conversation.AlbumEntries.Get(v, key)
@@ -179,7 +183,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 		return nil, err
 	}
 	if !a.IsUploader(entry) {
-		return nil, entity.Errorf(entity.Denied, "only whoever has added an item can change its caption")
+		return nil, errNotAlbumItemUploader
 	}
 	me, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS)
 	if err != nil {
@@ -189,7 +193,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	if err := cmp.Or(conversation.RequireNotDenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
 		return nil, err
 	}
-	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" { // The tenant has checked only a valid text.
+	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" { // The tenant's content check skips invalid text.
 		return nil, err
 	}
 	if entry.Caption != req.Caption {
@@ -210,7 +214,7 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 			return nil, err
 		}
 		if entry = seen; !a.mayRemove(entry) {
-			return nil, entity.Errorf(entity.Denied, "only whoever has added an item, the maker of the album and moderators can remove it; you can ask them to")
+			return nil, errAlbumItemRemovalDenied
 		}
 		if !a.isCreator() {
 			conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
@@ -223,7 +227,7 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
 
-// beforeRemoveReported removes an item about which a moderator has decided a case.
+// beforeRemoveReported removes a reported item when a moderator upholds the report.
 func beforeRemoveReported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
@@ -233,7 +237,7 @@ func beforeRemoveReported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	return nil
 }
 
-// banFile keeps the file of an item out of its album from now on, also if it is uploaded again.
+// banFile prevents an item's file from being added to the album again, even as a new upload.
 func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	if album := (pb.AlbumSettingsKey{Seq: key.Seq}); albums.Has(tx, album) {
 		row := albums.Edit(tx, album)
@@ -242,7 +246,7 @@ func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	}
 }
 
-// removeItem deletes an item, and ends the removal requests about it.
+// removeItem deletes an item and closes its pending removal requests with the given state.
 func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalRequest_State) {
 	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
 	resolveRequests(tx, key, state)
@@ -252,7 +256,8 @@ func (a album) mayRemove(entry *pb.AlbumEntry) bool {
 	return a.IsUploader(entry) || a.isCreator() || a.Moderates
 }
 
-// beforeRemove lets the items of somebody go with their messages. If the ban is refused, so is this.
+// beforeRemove schedules the deletion of a user's album items when a ban deletes their messages. If the
+// ban fails, this is rolled back with it.
 func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if !req.DeleteMessages || !conversation.HasPosts(tx) {
 		return nil
@@ -265,14 +270,15 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// sweepPage removes items from one album at most, so that it tells no more people than one album has removal requests.
+// sweepPage removes a batch of a banned member's items. A batch never spans albums, so one Step sends at
+// most maxRemovalRequests notices.
 func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	var refs []string
 	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
 		if looked++; looked > maxItems || removed == clearBatch || removed > 0 && key.Seq != last.Seq {
 			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
-			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // A ban can be repeated.
+			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // Keyed by member, so repeated bans share one timer.
 			break
 		}
 		if last = key; entry.By == req.Member {
@@ -287,7 +293,7 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	return &pb.SweepAlbumsResponse{}, nil
 }
 
-// deleteEntry deletes an item, and returns the files that it has used.
+// deleteEntry deletes an item and its timer, and returns the file refs to release.
 func deleteEntry(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) []string {
 	conversation.AlbumEntries.Delete(tx, key)
 	if entry.RemovalRequestedAt != 0 {

@@ -11,15 +11,17 @@ import (
 )
 
 const (
-	// albumsPage and itemsPage fill a screen.
+	// Default and maximum page sizes, chosen to fill one screen.
 	albumsPage = 12
 	itemsPage  = 60
-	// previewItems is two rows of three. They are chosen among previewAmong items.
+	// A preview shows up to previewItems items (two rows of three), chosen from the first previewAmong
+	// candidates.
 	previewItems = 6
 	previewAmong = 12
-	// maxVisibilityChecks bounds the items of which one query asks who may see them. Each may take three of its query_asks.
+	// maxVisibilityChecks limits the item visibility checks per query. Each check can use three asks from
+	// the query_asks budget.
 	maxVisibilityChecks = 60
-	// readBatch is the number of rows after which List takes no further album.
+	// readBatch is the number of rows that List may read before it ends the page.
 	readBatch = 800
 )
 
@@ -41,7 +43,8 @@ func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, er
 	return resp, nil
 }
 
-// fill adds the albums in [from, before) to a page. Only those that the caller reads decide where it ends.
+// fill appends the albums with seqs in [from, before) to resp. Albums hidden from the caller do not affect
+// the cursor, so paging does not reveal them.
 func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsResponse, about, from, before uint64, limit int) {
 	rows, bytes := 0, 0
 	for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: before}) {
@@ -78,7 +81,7 @@ func get(v *entity.View, req *pb.GetAlbumRequest) (*pb.GetAlbumResponse, error) 
 	return &pb.GetAlbumResponse{Album: view}, nil
 }
 
-// view returns the album as the caller sees it, and about how many rows that has taken.
+// view returns the album as the caller sees it, and the approximate number of rows read.
 func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	settings, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: a.post.Seq})
 	view = &pb.AlbumView{
@@ -142,7 +145,7 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	return resp, nil
 }
 
-// show returns an item that the caller sees.
+// show converts an item to its API form. It does not check visibility.
 func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
 	view := &pb.AlbumItemView{
 		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),

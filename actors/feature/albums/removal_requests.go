@@ -12,19 +12,23 @@ import (
 	"kith/actors/user"
 )
 
-// Nobody can check who is in an image, and anybody can make accounts. So a removal request is believed at once, but only a few
-// of them: the others wait for a person to decide.
+// The server cannot verify who appears in an image, and anyone can create accounts. To limit abuse, only a
+// few removal requests hide their items immediately. Further requests have no effect until the uploader or
+// a moderator accepts them.
 
 var removalRequestTimeout = policy.NewDuration("removal_request_timeout", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
-	About: "is how long somebody who wants an image of them removed from an album waits for an answer. 7 d: most people look in once a week."})
+	About: "is how long a request to remove an album item waits for a decision. The default is 7 days because most users visit at least once a week."})
 
 const (
-	// maxHiddenPerRequester bounds the items of an album that the removal requests of one person hide, apart from those that somebody has then removed.
+	// maxHiddenPerRequester limits the items that one user's requests can hide in an album. Accepted
+	// requests do not count.
 	maxHiddenPerRequester = 5
-	// hiddenShareDivisor says that all removal requests together hide or remove a quarter of an album, and at least one item. Of what
-	// one person has added they take a quarter, or maxHiddenPerRequester: otherwise a troll could pad an album to make its quarter larger.
+	// hiddenShareDivisor limits removal requests to hiding or removing a quarter of an album (at least one
+	// item). They are also limited to a quarter of each uploader's items (at least maxHiddenPerRequester),
+	// so that an attacker gains nothing by padding the album.
 	hiddenShareDivisor = 4
-	// maxRequestsPerUser bounds the removal requests of one person in an album, and maxRemovalRequests those of all, which each reading scans: see evictRequest.
+	// Limits on the removal requests in an album, per user and in total. The total is low because every
+	// read of the album scans them. See evictRequest.
 	maxRequestsPerUser = 30
 	maxRemovalRequests = 300
 )
@@ -40,9 +44,9 @@ func requestRemoval(tx *entity.Tx, req *pb.RequestRemovalRequest) (*pb.RequestRe
 	mine := pb.RemovalRequestKey{Seq: key.Seq, Id: key.Id, User: tx.Caller().Number}
 	switch {
 	case a.mayRemove(entry):
-		return nil, entity.Errorf(entity.Invalid, "you can remove this item yourself")
+		return nil, errRemovalRequestUnnecessary
 	case removalRequests.Has(tx, mine):
-		return nil, entity.Errorf(entity.Conflict, "you have asked for this already; if the picture is still there, report it")
+		return nil, errRemovalAlreadyRequested
 	}
 	hides, err := a.hidesImmediately(tx, entry)
 	if err != nil {
@@ -51,7 +55,7 @@ func requestRemoval(tx *entity.Tx, req *pb.RequestRemovalRequest) (*pb.RequestRe
 	request := &pb.RemovalRequest{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
 	removalRequests.Put(tx, mine, request)
 	tx.Tell(tx.Caller().Ref(), &pb.NoteRemovalRequestRequest{ConversationId: tx.Self().ID})
-	if hides || entry.RemovalRequestedAt == 0 { // Whoever answers has the whole time to do so.
+	if hides || entry.RemovalRequestedAt == 0 { // Hiding the item restarts the deadline.
 		entry = entry.CloneVT()
 		entry.RemovalRequestedAt, entry.Hidden = request.At, hides
 		conversation.AlbumEntries.Put(tx, key, entry)
@@ -64,7 +68,8 @@ func requestRemoval(tx *entity.Tx, req *pb.RequestRemovalRequest) (*pb.RequestRe
 	return &pb.RequestRemovalResponse{RemovalRequest: &pb.OwnRemovalRequest{ItemId: key.Id, At: request.At, Hidden: hides}}, nil
 }
 
-// hidesImmediately reports whether one more removal request of the caller hides its item.
+// hidesImmediately reports whether a new removal request from the caller would hide entry. It returns an
+// error if there is no room for the request.
 func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	all, theirs, hid := 0, 0, 0
 	for key, request := range removalRequests.Scan(tx, pb.RemovalRequestBySeq(a.post.Seq)) {
@@ -75,7 +80,7 @@ func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, erro
 		}
 	}
 	if theirs >= maxRequestsPerUser || all >= maxRemovalRequests && !a.evictRequest(tx, theirs) {
-		return false, entity.Errorf(entity.TooLarge, "there are too many requests about this album; report it to the moderators instead")
+		return false, errTooManyRemovalRequests
 	}
 	var whole, uploader hiddenShare
 	count := func(by uint32, gone bool) {
@@ -92,8 +97,10 @@ func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, erro
 	return hid < maxHiddenPerRequester && whole.mayGrow(1) && uploader.mayGrow(maxHiddenPerRequester), nil
 }
 
-// evictRequest deletes a removal request of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
-// a few accounts cannot use up an album. A removal request that has hidden something stays, because it counts against maxHiddenPerRequester.
+// evictRequest frees a slot by deleting a removal request from the user with the most requests, and
+// reports whether it succeeded. This stops a few accounts from using up an album's quota. That user must
+// be left with more requests than the caller's count, ofCaller. Requests that count toward
+// maxHiddenPerRequester are never evicted.
 func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
 	var spare []pb.RemovalRequestKey
 	of := map[uint64]int{}
@@ -113,7 +120,7 @@ func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
 	return true
 }
 
-// hiddenShare counts a set of items, and how many of them removal requests have hidden or removed.
+// hiddenShare counts the items in a set, and how many were hidden or removed by removal requests.
 type hiddenShare struct{ all, gone int }
 
 func (l *hiddenShare) count(gone bool) {
@@ -124,16 +131,18 @@ func (l *hiddenShare) count(gone bool) {
 
 func (l *hiddenShare) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenShareDivisor) }
 
-// canResolve reports whether the caller can answer a removal request about an item.
+// canResolve reports whether the caller can accept or decline removal requests for entry.
 func (a album) canResolve(entry *pb.AlbumEntry) bool { return a.IsUploader(entry) || a.Moderates }
 
-// resolvers returns the user ids of those who are told of a removal request.
+// resolvers returns the IDs of the users to notify about a removal request for entry.
 func (a album) resolvers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	they := []string{conversation.Name(tx, entry.By)}
-	if conversation.IsRestrictedPost(tx, a.post.Seq) { // It has no moderators.
+	if conversation.IsRestrictedPost(tx, a.post.Seq) { // Moderators have no special access to restricted posts.
 		return they
 	}
-	if _, here := conversation.Member(tx, tx.Caller().User); !here { // A visitor may be blocked. To ask would show who has requested the removal.
+	// Moderators are not notified of a visitor's request. A moderator may have blocked the visitor, and
+	// filtering by blocks would reveal the requester.
+	if _, here := conversation.Member(tx, tx.Caller().User); !here {
 		return they
 	}
 	for _, m := range conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, they[0]) {
@@ -146,7 +155,8 @@ func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
 	conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: userID, Seq: seq, Why: why})
 }
 
-// noteRemovalRequest runs on whoever has requested the removal, who need not be a member.
+// noteRemovalRequest runs on the requester's user entity. It records the conversation for export and
+// erasure, because the requester may not be a member.
 func noteRemovalRequest(tx *entity.Tx, req *pb.NoteRemovalRequestRequest) (*pb.NoteRemovalRequestResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -162,7 +172,7 @@ func declineRemoval(tx *entity.Tx, req *pb.DeclineRemovalRequest) (*pb.DeclineRe
 	case err != nil:
 		return nil, err
 	case !a.canResolve(entry):
-		return nil, entity.Errorf(entity.Denied, "only whoever has added an item and moderators can decide to keep it")
+		return nil, errRemovalDecisionDenied
 	case entry.RemovalRequestedAt != 0:
 		tx.CancelTimer(key.AppendTo(nil), &pb.ExpireRemovalRequestsRequest{})
 		unhide(tx, key)
@@ -177,7 +187,8 @@ func unhide(tx *entity.Tx, key pb.AlbumEntryKey) {
 	conversation.AlbumEntries.Put(tx, key, entry)
 }
 
-// resolveRequests ends the removal requests about an item that has changed, and tells everybody.
+// resolveRequests closes an item's pending removal requests, notifies the requesters and emits
+// AlbumChanged.
 func resolveRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalRequest_State) {
 	closeRequests(tx, item, state)
 	tx.EmitAnonymous(&pb.AlbumChanged{Seq: item.Seq})
@@ -203,9 +214,9 @@ func expireRemovalRequests(tx *entity.Tx, req *pb.ExpireRemovalRequestsRequest) 
 	entry, ok := conversation.AlbumEntries.Get(tx, key)
 	switch end := tx.CorrectedTime(entry.GetRemovalRequestedAt()).Add(removalRequestTimeout.Of(tx)); {
 	case !albums.Has(tx, album) || ok && entry.RemovalRequestedAt == 0:
-	case !ok: // Whoever has added it was erased.
+	case !ok: // The item was deleted when its uploader was erased.
 		resolveRequests(tx, key, pb.RemovalRequest_REMOVED)
-	case end.After(tx.Now()) && entry.RemovalRequestedAt <= tx.Now().UnixMilli(): // The timer has run early.
+	case end.After(tx.Now()) && entry.RemovalRequestedAt <= tx.Now().UnixMilli(): // The timer fired early.
 		tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 	case entry.Hidden:
 		row := albums.Edit(tx, album)
@@ -220,7 +231,8 @@ func expireRemovalRequests(tx *entity.Tx, req *pb.ExpireRemovalRequestsRequest) 
 	return &pb.ExpireRemovalRequestsResponse{}, nil
 }
 
-// outcome returns a removal request for the person who has made it. The item may have gone in another way since.
+// outcome returns the status of a removal request for its requester. An item that has since been deleted
+// for another reason is reported as REMOVED.
 func outcome(id uint64, request *pb.RemovalRequest, all []item) *pb.OwnRemovalRequest {
 	own := &pb.OwnRemovalRequest{ItemId: id, State: request.State, At: request.At}
 	switch i := slices.IndexFunc(all, func(one item) bool { return one.id == id }); {

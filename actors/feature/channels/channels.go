@@ -19,10 +19,9 @@ var Feature = entity.Feature{Name: "channels", Parts: []entity.Part{
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, SimHints: entity.SimHints{Sequence: []string{"Channels.View", "Channels.View", "Channels.Views"}}}
 
-// create needs no permission: anybody may create a channel.
 func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelResponse, error) {
 	if conversation.Info.Has(tx) {
-		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a conversation")
+		return nil, entity.ErrRequestIDReused
 	}
 	info := &pb.Conversation{
 		Type: pb.Conversation_CHANNEL, CreatedAt: tx.Now().UnixMilli(),
@@ -54,7 +53,7 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	}
 	info := conversation.Info.Edit(tx)
 	if req.Signatures == nil || *req.Signatures == info.Signatures {
-		return &pb.ChangeChannelResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ChangeChannelResponse{}, nil
 	}
 	info.Signatures = *req.Signatures
 	conversation.Info.Put(tx, info)
@@ -62,10 +61,9 @@ func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelRespo
 	return &pb.ChangeChannelResponse{}, nil
 }
 
-// requireChannel returns an error if the conversation is not a channel.
 func requireChannel(v entity.Viewer) error {
 	if conversation.Of(v).GetType() != pb.Conversation_CHANNEL {
-		return entity.Errorf(entity.Invalid, "this conversation is not a channel")
+		return errChannelRequired
 	}
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"kith/actors/pb"
 )
 
-// check recounts the views. The changes on each level must add up to those on the level
-// above, and the number of views of a post must be between 0 and the number of viewers.
+// check verifies the view counters. Each level's deltas must sum to the level above, and every post's view
+// count must be between 0 and the number of viewers.
 func check(v *entity.View, say func(sentence string)) {
 	report := func(format string, args ...any) { say(fmt.Sprintf(format, args...)) }
 	viewers, head := int64(0), v.Head().Seq
@@ -35,8 +35,7 @@ func check(v *entity.View, say func(sentence string)) {
 	}
 }
 
-// parentLevel returns the changes that the level above must have. Changes that add up to 0 have
-// no row.
+// parentLevel computes the expected deltas of the next level up. It omits zeros, which are not stored.
 func parentLevel(level map[uint64]int64) map[uint64]int64 {
 	above := map[uint64]int64{}
 	for place, by := range level {
@@ -46,7 +45,7 @@ func parentLevel(level map[uint64]int64) map[uint64]int64 {
 	return above
 }
 
-// checkSums adds up the changes, beginning with the last event, and checks each sum.
+// checkSums accumulates the deltas from newest to oldest, and reports any view count that is out of range.
 func checkSums(changes map[uint64]int64, viewers int64, report func(format string, args ...any)) {
 	sum := int64(0)
 	for _, seq := range slices.Backward(slices.Sorted(maps.Keys(changes))) {
@@ -55,6 +54,6 @@ func checkSums(changes map[uint64]int64, viewers int64, report func(format strin
 		}
 	}
 	if sum != 0 {
-		report("%d views are of events before the first", sum)
+		report("view deltas sum to %d instead of 0", sum)
 	}
 }

@@ -1,6 +1,7 @@
 package channels
 
 import (
+	"fmt"
 	"slices"
 
 	"kith/actors/conversation"
@@ -8,13 +9,12 @@ import (
 	"kith/actors/pb"
 )
 
-// Each subscriber has viewed the log up to some seq, which only increases. With a counter
-// per post, every view would write a row for each post that is new to the subscriber.
-// Instead, when a subscriber moves from seq a to seq b, the change at a is lowered by 1 and
-// the change at b is raised by 1. The number of views of a post is the sum of the changes
-// at its seq and after it. To keep this sum short, there are three levels: the second has
-// the changes of ranges of 256 seqs, and the third those of ranges of 256 such ranges. A
-// move writes two rows on each level on which a and b are in different ranges.
+// View counts are stored as deltas, because per-post counters would need one write for every newly viewed
+// post. When a subscriber's view position advances from seq a to seq b, the delta at a is decremented and
+// the delta at b is incremented. A post's view count is the sum of the deltas at or after its seq.
+//
+// To make that sum cheap, deltas are aggregated in three levels, with buckets of 1, 256 and 65,536 seqs.
+// An advance writes two rows at each level where a and b fall into different buckets.
 var (
 	viewed  = entity.TableBy[pb.ViewPositionKey]()
 	changes = entity.TableBy[pb.ViewChangeKey]()
@@ -22,13 +22,13 @@ var (
 
 const (
 	levels    = 3
-	levelBits = 8 // A place of one level covers 256 places of the level below.
+	levelBits = 8 // Each bucket covers 256 buckets of the level below.
 
 	// maxSeqs is the maximum number of posts in one query: a page of history.
 	maxSeqs = 100
-	// maxSpan is the maximum distance between the first and the last post of a query, in
-	// seqs. The sums read at most one row for each seq between them. A page of history is
-	// only longer if about ten people left the channel after each post.
+	// maxSpan limits the seq distance between the first and last post of a query, which reads up to one
+	// row per seq in between. A page of history exceeds it only if about 10 subscribers left after each
+	// post.
 	maxSpan = 1024
 )
 
@@ -41,11 +41,11 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 		return nil, err
 	}
 	if head := tx.Head().Seq; req.Seq > head {
-		return nil, entity.Errorf(entity.Invalid, "seq %d does not exist yet: the last event is %d", req.Seq, head)
+		return nil, entity.ErrFieldInvalid.With("seq", fmt.Sprintf("must not be greater than %d, the seq of the latest event", head))
 	}
 	key := pb.ViewPositionKey{Member: me.Number}
 	before, _ := viewed.Get(tx, key)
-	from := max(before.GetSeq(), me.Since) // Posts from before they subscribed do not count.
+	from := max(before.GetSeq(), me.Since) // Skip posts from before the caller subscribed.
 	if req.Seq <= from {
 		return &pb.ViewResponse{}, nil
 	}
@@ -57,12 +57,12 @@ func view(tx *entity.Tx, req *pb.ViewRequest) (*pb.ViewResponse, error) {
 	return &pb.ViewResponse{}, nil
 }
 
-// move adds one view to every post after from, up to and including through.
+// move adds one view to every post with a seq in (from, through].
 func move(tx *entity.Tx, from, through uint64) {
 	for level := range uint32(levels) {
 		a, b := from>>(level*levelBits), through>>(level*levelBits)
 		if a == b {
-			return // They are also equal on every level above.
+			return // The buckets also match at all higher levels.
 		}
 		add(tx, level, a, -1)
 		add(tx, level, b, +1)
@@ -89,11 +89,11 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	seqs := slices.Compact(slices.Sorted(slices.Values(req.Seqs)))
 	switch {
 	case len(seqs) == 0:
-		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the seqs of the posts")
+		return nil, entity.ErrFieldRequired.With("seqs")
 	case len(seqs) > maxSeqs:
-		return nil, entity.Errorf(entity.TooLarge, "a request can list at most %d posts", maxSeqs)
+		return nil, entity.ErrTooManyItems.With("seqs", maxSeqs)
 	case seqs[len(seqs)-1]-seqs[0] > maxSpan:
-		return nil, entity.Errorf(entity.TooLarge, "the posts of one request can be at most %d seqs apart", maxSpan)
+		return nil, errSeqsTooFarApart.With(maxSpan)
 	}
 	resp, scope := &pb.ViewsResponse{}, v.ReadScope(v.Caller())
 	sum, summed := int64(0), uint64(0)
@@ -113,9 +113,8 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	return resp, nil
 }
 
-// sumFrom returns the sum of all changes at a seq and after it. On each level it reads only
-// to the end of the current range, because the level above has the later ranges. It reads
-// the last level to its end.
+// sumFrom returns the sum of all deltas at or after seq. At each level it reads only to the end of the
+// parent bucket, then continues one level up.
 func sumFrom(v *entity.View, seq uint64) (sum int64) {
 	from := seq
 	for level := range uint32(levels - 1) {
@@ -126,7 +125,7 @@ func sumFrom(v *entity.View, seq uint64) (sum int64) {
 	return sum + sumOf(v, levels-1, from, ^uint64(0))
 }
 
-// sumOf returns the sum of the changes of a level at the places in [from, end).
+// sumOf returns the sum of a level's deltas in buckets [from, end).
 func sumOf(v *entity.View, level uint32, from, end uint64) (sum int64) {
 	for _, row := range changes.ScanRange(v, pb.ViewChangeKey{Level: level, Place: from}, pb.ViewChangeKey{Level: level, Place: end}) {
 		sum += row.By

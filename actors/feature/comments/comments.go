@@ -46,12 +46,13 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 }}
 
 var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
-	About: "bounds the text of a comment. 1,000: whoever has more to say can write a post."})
+	About: "limits the length of a comment's text."})
 
-// deleteBatch is the number of threads or comments that one Step looks at after they have expired.
+// deleteBatch limits the expired threads or comments that one Step processes.
 const deleteBatch = 20
 
-// clearBatch is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
+// clearBatch limits the threads that one Step notifies of a ban. The next batch runs from a timer, so that
+// it does not hold up other tells.
 const clearBatch = 100
 
 var (
@@ -59,7 +60,8 @@ var (
 	discussed = entity.TableBy[pb.DiscussedPostKey]()
 )
 
-// requireReader asks the tribe or page itself, because a thread that does not exist yet does not know it.
+// requireReader returns the caller's access to a post, or an error if they cannot read it. It takes the
+// parent's ID as an argument because the thread may not exist yet.
 func requireReader(v entity.Viewer, above, post uint64) (*pb.PostAccessResponse, error) {
 	said, err := entity.Ask[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: above, Seq: post, UserId: v.Caller().User})
 	if err == nil && (!said.Reads || conversation.Of(v).GetDissolvedAt() != 0) {
@@ -77,13 +79,14 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 		conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_THREAD, ParentId: req.ConversationId, Post: req.Seq})
 		tx.EmitAnonymous(&pb.ThreadOpened{})
 		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.ThreadStartedRequest{Seq: req.Seq})
-	case info.ParentId != req.ConversationId || info.Post != req.Seq: // The probability is 1 in 2^52.
-		return nil, entity.Errorf(entity.Conflict, "this post cannot have comments: their number is already in use")
+	case info.ParentId != req.ConversationId || info.Post != req.Seq: // ID collision, with a probability of 1 in 2^52.
+		return nil, errThreadIDCollision
 	}
 	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, nil
 }
 
-// threadStarted runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
+// threadStarted records a post's thread on the tribe or page. If the post was deleted in the meantime, it
+// deletes the thread and its comments instead.
 func threadStarted(tx *entity.Tx, req *pb.ThreadStartedRequest) (*pb.ThreadStartedResponse, error) {
 	switch {
 	case !conversation.MessageExists(tx, req.Seq):
@@ -108,7 +111,7 @@ func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	return nil
 }
 
-// endThread runs on the tribe or the page.
+// endThread deletes a post's thread, if there is one. It runs on the tribe or page.
 func endThread(tx *entity.Tx, post uint64) {
 	if key := (pb.DiscussedPostKey{Seq: post}); discussed.Has(tx, key) {
 		discussed.Delete(tx, key)
@@ -129,7 +132,8 @@ func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, 
 	return &pb.EndThreadsResponse{}, nil
 }
 
-// review makes the gateway check who may still watch. If the post is gone, it deletes all comments.
+// review makes the gateway recheck the access of the thread's subscribers. If the post was deleted, it
+// also deletes all comments.
 func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadResponse, error) {
 	if !conversation.IsThread(tx) {
 		return &pb.ReviewThreadResponse{}, nil
@@ -145,7 +149,8 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 	return &pb.ReviewThreadResponse{}, nil
 }
 
-// beforeRemove lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
+// beforeRemove schedules the deletion of a user's comments when a ban deletes their posts. If the ban
+// fails, this is rolled back with it.
 func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
 		clearBefore(tx, tx.Person(req.UserId).Number, tx.Head().Seq+1)
@@ -153,12 +158,14 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// clearBefore goes on with the one walk through the threads that there is for a person, however often their ban is repeated.
+// clearBefore schedules the deletion of a user's comments on the posts before the given seq. The timer is
+// keyed by user, so repeated bans share one scan.
 func clearBefore(tx *entity.Tx, user, post uint64) {
 	tx.TellAtAnonymous(pb.MemberKey{User: user}.AppendTo(nil), tx.Soon(), &pb.ClearThreadsRequest{User: user, Before: post})
 }
 
-// beforeForgetPerson ends the walk for an erased person, whose id somebody else may get.
+// beforeForgetPerson cancels the pending deletion of an erased user's comments, because their user ID can
+// be reused.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.HasPosts(tx) {
 		tx.CancelTimer(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
@@ -166,7 +173,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
+// clearPage tells a batch of threads to delete a banned user's comments. The tribe does not track where
+// users comment, so it visits every thread, starting with the newest and most visible.
 func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
 	left := clearBatch
 	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
@@ -179,7 +187,7 @@ func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResp
 	return &pb.ClearThreadsResponse{}, nil
 }
 
-// clearComments also runs on the groups of a tribe, for their messages.
+// clearComments deletes a user's messages in a thread or a tribe group.
 func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommentsResponse, error) {
 	conversation.ClearMessages(tx, req.User)
 	return &pb.ClearCommentsResponse{}, nil
@@ -201,7 +209,7 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 		info := conversation.Of(tx)
 		tx.Tell(entity.Conversation(tx.Self().Tenant, info.ParentId), &pb.ThreadStartedRequest{Seq: info.Post, Commented: true})
 	}
-	widened := uint32(math.MaxUint32) // The app writes for whoever will read the post.
+	widened := uint32(math.MaxUint32) // Comments sent with a server key are visible to any future audience.
 	if !tx.Caller().IsTenant() {
 		above := conversation.ParentPostAccess(tx, tx.Caller().User)
 		thread.Members, widened = above.GetMembers(), above.GetWidened()
@@ -215,9 +223,9 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 func validate(tx *entity.Tx, c *pb.Content) error {
 	switch most := maxCommentUTF16.Of(tx); {
 	case c.GetText() == nil && c.GetImage() == nil && c.GetSticker() == nil && c.GetSharedPost() == nil, !conversation.Sendable(tx, c):
-		return entity.Errorf(entity.Invalid, "a comment is a text, a picture, a sticker or a shared post")
+		return errInvalidCommentType
 	case conversation.UTF16Units(conversation.PlainText(c)) > most:
-		return entity.Errorf(entity.TooLarge, "a comment has at most %d UTF-16 units", most)
+		return errCommentTooLong.With(most)
 	}
 	return nil
 }
@@ -254,7 +262,8 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return nil
 }
 
-// deleted runs on the tribe. Who reads its admin log need not read a post for fewer, so there is no entry then.
+// deleted records a comment deletion in the tribe's admin log. It skips restricted posts, which the log's
+// readers may not be allowed to see.
 func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedResponse, error) {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && !conversation.IsRestrictedPost(tx, req.Seq) {
 		conversation.AuditFromChild(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_COMMENT_DELETED, UserId: m.UserId, Seq: req.Seq})

@@ -14,26 +14,27 @@ import (
 	"kith/actors/pb"
 )
 
-// The lists of the comments under the post. No comment has these seqs, so the lists of replies can be named by theirs.
+// IDs of the two lists of top-level comments. A list of replies uses its parent's seq as its ID, which is
+// never 0 or 1.
 const (
 	byTime       uint64 = 0
 	byPopularity uint64 = 1
 )
 
 const (
-	// defaultPage and maxPage are numbers of comments.
+	// Default and maximum number of comments per page.
 	defaultPage = 20
 	maxPage     = 100
-	// scanBatch bounds the comments that one query looks at to find those for its reader.
+	// scanBatch limits the comments that one query scans, including comments hidden from the caller.
 	scanBatch = 300
-	// summaryComments is the number of comments that are shown with a post. They are among the last summaryWindow.
+	// A post's preview shows up to summaryComments visible comments, chosen from the latest summaryWindow.
 	summaryComments = 2
 	summaryWindow   = 8
 )
 
 var listed = entity.TableBy[pb.ListedCommentKey]()
 
-// entries returns the places of a comment in the lists.
+// entries returns a comment's keys in the sorted lists.
 func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
 	switch {
 	case c == nil || c.Gone && c.Replies == 0:
@@ -44,7 +45,8 @@ func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
 	return []pb.ListedCommentKey{{List: byTime, Seq: seq}, {List: byPopularity, Rank: math.MaxUint32 - c.Likes - c.Replies, Seq: seq}}
 }
 
-// indexComment adds a new comment. A reply to a reply stands under the same comment, so there are two levels.
+// indexComment adds a new comment to the lists. A reply to a reply is attached to the top-level comment,
+// so threads are only two levels deep.
 func indexComment(tx *entity.Tx, seq, replyTo uint64, widened uint32) {
 	row := &pb.Comment{Widened: widened}
 	if answered, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: replyTo}); ok {
@@ -54,7 +56,7 @@ func indexComment(tx *entity.Tx, seq, replyTo uint64, widened uint32) {
 	store(tx, seq, nil, row)
 }
 
-// updateComment changes the row of a comment, if it has one.
+// updateComment applies change to a comment's row. It does nothing if the row does not exist.
 func updateComment(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
 	if old, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq}); ok {
 		row := old.CloneVT()
@@ -63,7 +65,7 @@ func updateComment(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
 	}
 }
 
-// store replaces the row of a comment, and moves it in the lists.
+// store replaces a comment's row and updates its list entries.
 func store(tx *entity.Tx, seq uint64, old, row *pb.Comment) {
 	before, after := entries(seq, old), entries(seq, row)
 	for _, key := range before {
@@ -83,7 +85,7 @@ func store(tx *entity.Tx, seq uint64, old, row *pb.Comment) {
 	}
 }
 
-// unindexComment is for a comment that was deleted.
+// unindexComment marks a comment as deleted and updates the lists and counters.
 func unindexComment(tx *entity.Tx, seq uint64) {
 	row, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq})
 	if !ok || row.Gone {
@@ -122,13 +124,13 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	}
 	resp := &pb.ListCommentsResponse{Deletes: slices.Contains(above.Rights, pb.Right_DELETE_MESSAGES)}
 	if err := conversation.RequireCommenter(above); err != nil {
-		resp.Refusal = entity.Public(err).Msg
+		resp.CommentError = entity.Public(err).Proto()
 	}
 	if !conversation.IsThread(v) {
 		return resp, nil
 	}
 	thread, _ := threads.Get(v)
-	if resp.Total = thread.GetTotal(); resp.Total > 0 { // That an empty thread exists would say that somebody has opened the post.
+	if resp.Total = thread.GetTotal(); resp.Total > 0 { // An empty thread's ID would reveal that a user opened the post.
 		resp.ThreadId = v.Self().ID
 	}
 	scope, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, defaultPage), maxPage))
@@ -146,14 +148,14 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	return resp, nil
 }
 
-// order yields the entries of the list that a request names, after its cursor.
+// order returns an iterator over the list that req selects, starting after its cursor.
 func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedCommentKey], error) {
 	last := pb.ListedCommentKey{List: req.Parent}
 	switch {
 	case pb.ListCommentsRequest_Order_name[int32(req.Order)] == "":
-		return nil, entity.Errorf(entity.Invalid, "there is no order %d", req.Order)
+		return nil, entity.ErrFieldInvalid.With("order", "must be OLDEST, LATEST or HOT")
 	case req.Parent == byPopularity:
-		return nil, entity.Errorf(entity.NotFound, "there is no comment %d", req.Parent)
+		return nil, errCommentNotFound.With(req.Parent)
 	case req.Order == pb.ListCommentsRequest_HOT && req.Parent == 0:
 		last.List = byPopularity
 	case req.Order == pb.ListCommentsRequest_LATEST:
@@ -166,7 +168,7 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 		rank, badRank := strconv.ParseUint(first, 36, 32)
 		seq, badSeq := strconv.ParseUint(second, 36, 64)
 		if badRank != nil || badSeq != nil {
-			return nil, entity.Errorf(entity.Invalid, "this cursor is not from a page of comments")
+			return nil, entity.ErrInvalidCursor
 		}
 		last.Rank, last.Seq = uint32(rank), seq
 	}
@@ -183,7 +185,8 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 	}, nil
 }
 
-// placeBefore returns the seq after which a list has a comment, or the one under which that stands. It is 0 if the caller cannot read the comment.
+// placeBefore returns the seq to scan after so that a page starts at the given comment or, in the
+// top-level list, at its parent. It returns 0 if the caller cannot read the comment.
 func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 	if !conversation.Comments.Has(v, pb.CommentKey{Seq: seq}) {
 		return 0
@@ -198,7 +201,8 @@ func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 	return 0
 }
 
-// show returns a comment as the caller sees it. One that is gone or hidden has only its place.
+// show returns a comment as the caller sees it. For a deleted or hidden comment, it returns a placeholder
+// without content.
 func show(v *entity.View, scope entity.ReadScope, seq uint64) *pb.CommentItem {
 	row, _ := conversation.Comments.Get(v, pb.CommentKey{Seq: seq})
 	item := &pb.CommentItem{Seq: seq, Parent: row.GetParent(), Replies: row.GetReplies()}
@@ -238,7 +242,7 @@ func summary(v *entity.View, _ *pb.ThreadSummaryRequest) (*pb.ThreadSummaryRespo
 	return resp, nil
 }
 
-// check counts the comments and their replies again, and compares the lists with them.
+// check verifies that the thread's counters and lists match its comments.
 func check(v *entity.View, report func(sentence string)) {
 	total, places, replies := uint32(0), 0, map[uint64]int{}
 	for key, c := range conversation.Comments.Scan(v, nil) {
@@ -248,7 +252,7 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 		for _, entry := range entries(key.Seq, c) {
 			if places++; !listed.Has(v, entry) {
-				report(fmt.Sprintf("comment %d is missing in a list", key.Seq))
+				report(fmt.Sprintf("comment %d is missing from a list", key.Seq))
 			}
 		}
 	}
@@ -260,6 +264,6 @@ func check(v *entity.View, report func(sentence string)) {
 		wrong = wrong || more != 0
 	}
 	if wrong {
-		report("the counts and lists of the comments differ from the comments")
+		report("comment counters or lists do not match the stored comments")
 	}
 }

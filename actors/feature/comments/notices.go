@@ -10,27 +10,32 @@ import (
 	"kith/actors/pb"
 )
 
-// Comments count as unread for nobody. Those whom one concerns get a notice instead, which is withdrawn when it is deleted.
+// noticed records who was notified about each post or comment, so that the notices can be withdrawn when
+// it is deleted. Comments use notices instead of unread counts.
 
 var noticed = entity.TableBy[pb.NoticeRecipientsKey]()
 
 const (
-	// maxMentioned bounds the people who hear that one text mentions them. 5, as in a large group.
+	// maxMentioned limits the mentioned users who are notified per post or comment. It matches the limit
+	// in large groups.
 	maxMentioned = 5
-	// authorNoticeInterval is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
+	// authorNoticeInterval is the minimum time between notices to a post's author, so that a burst of
+	// comments produces only one.
 	authorNoticeInterval = 5 * time.Second
-	// maxReviewed is about how many people lose their notices of comments when a post is narrowed: the latest, among so many comments that gave one.
-	// An author can repeat that at will, and up to four entities are asked for each person.
+	// When a post's audience is narrowed, the access of about maxReviewed notified users is rechecked.
+	// They are taken from the latest reviewedAmong comments that produced notices. The limits are low
+	// because an author can trigger this at will, and each user costs up to four asks.
 	maxReviewed, reviewedAmong = 30, 300
 )
 
-// mentionedIn returns the first people whom a message mentions, without the caller.
+// mentionedIn returns the first maxMentioned users that a message mentions, excluding the caller.
 func mentionedIn(tx *entity.Tx, sent *pb.MessageSent) []string {
 	all := slices.DeleteFunc(conversation.MentionedUsers(sent), func(id string) bool { return id == tx.Caller().User })
 	return all[:min(len(all), maxMentioned)]
 }
 
-// notifyMentioned runs on the tribe or the page, for a new post.
+// notifyMentioned notifies the members mentioned in a new post, if they can read it. It runs on the tribe
+// or page.
 func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 	var members []*pb.Member
 	for _, id := range mentionedIn(tx, sent) {
@@ -46,7 +51,8 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 	recordNotice(tx, row)
 }
 
-// notifyConcerned runs on the thread, for a new comment. Only members who can read it hear of it.
+// notifyConcerned sends notices about a new comment to the mentioned users, the user being replied to and
+// the post's author. It skips non-members and users who cannot read the comment. It runs on the thread.
 func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, author string) {
 	info, me := conversation.Of(tx), tx.Caller().User
 	var all []*pb.NotifyOfPostRequest
@@ -85,7 +91,8 @@ func recordNotice(tx *entity.Tx, row *pb.NoticeRecipients) {
 	}
 }
 
-// withdraw takes back the notices of a post or a comment that is gone. Only the tribe or the page knows whose the numbers are.
+// withdraw retracts the notices for a deleted post or comment. A thread delegates this to its tribe or
+// page, which can map member numbers to users.
 func withdraw(tx *entity.Tx, seq uint64) {
 	row, ok := noticed.Get(tx, pb.NoticeRecipientsKey{Seq: seq})
 	if !ok {
@@ -99,7 +106,8 @@ func withdraw(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// withdrawFromFormerReaders runs on the tribe or the page. It takes back the mentions in a post from those who can no longer read it.
+// withdrawFromFormerReaders retracts a post's mention notices from members who can no longer read it. It
+// runs on the tribe or page.
 func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
 	key := pb.NoticeRecipientsKey{Seq: seq}
 	row, ok := noticed.Get(tx, key)
@@ -112,7 +120,7 @@ func withdrawFromFormerReaders(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// formerReaders returns those of some member numbers who cannot read a post.
+// formerReaders filters numbers down to the members who cannot read the post at seq.
 func formerReaders(tx *entity.Tx, seq uint64, numbers []uint32) []uint32 {
 	var members []*pb.Member
 	for _, number := range numbers {
@@ -126,7 +134,8 @@ func formerReaders(tx *entity.Tx, seq uint64, numbers []uint32) []uint32 {
 	})
 }
 
-// reviewNoticed runs on a thread whose post has changed. It names those who have got a notice, for only the tribe or the page knows who reads it now.
+// reviewNoticed runs on a thread after its post changes. It sends the recently notified members to the
+// tribe or page, which rechecks their access.
 func reviewNoticed(tx *entity.Tx) {
 	var members []uint32
 	looked := 0
@@ -141,7 +150,8 @@ func reviewNoticed(tx *entity.Tx) {
 	}
 }
 
-// retractNotices withdraws the notices of a comment. Without one it withdraws those of all comments, but only from who cannot read the post.
+// retractNotices withdraws the notices for req.Comment. If req.Comment is zero, it withdraws all of the
+// post's notices from the members who can no longer read it.
 func retractNotices(tx *entity.Tx, req *pb.RetractNoticesRequest) (*pb.RetractNoticesResponse, error) {
 	if req.Comment != 0 {
 		tellWithdrawn(tx, req)
@@ -159,7 +169,8 @@ func tellWithdrawn(tx *entity.Tx, gone *pb.RetractNoticesRequest) {
 	}
 }
 
-// withdrawExpired does a page of the work at once, because most ranges have no notices.
+// withdrawExpired retracts the notices for expired messages in [from, through]. It handles the first batch
+// inline, because most ranges have no notices.
 func withdrawExpired(tx *entity.Tx, from, through uint64) {
 	left := deleteBatch
 	for key := range noticed.ScanRange(tx, pb.NoticeRecipientsKey{Seq: from}, pb.NoticeRecipientsKey{Seq: through + 1}) {

@@ -8,19 +8,20 @@ import (
 	"kith/actors/pb"
 )
 
-// Comments are not sent to their readers: 1,000 a minute to 20,000 people would be 340,000 frames a second, and a frame
-// that all share cannot leave out whom one of them has blocked. Readers hear that something has changed, and ask.
+// Comments are not pushed to readers. Fanning out 1,000 comments per minute to 20,000 users would take
+// about 340,000 frames per second, and a shared frame cannot be filtered by each reader's blocks. Instead,
+// readers receive a signal and refetch.
 
 const (
-	// signalInterval is the shortest time between two signals of a thread.
+	// signalInterval is the minimum time between a thread's signals.
 	signalInterval = time.Second
-	// A thread is busy above maxChanges a minute, which nobody can read, or if its members would ask for more than
-	// maxAsked pages a minute, had they all opened it.
+	// A thread is busy if it has more than maxChanges changes per minute (too fast to read), or if all
+	// members refetching after each change would exceed maxAsked requests per minute.
 	maxChanges = 300
 	maxAsked   = 60_000
 )
 
-// changed counts a change, and stores the row. The subscribers hear of it now, or when their second is over.
+// changed counts a change, stores the thread row and signals subscribers, at most once per signalInterval.
 func changed(tx *entity.Tx, thread *pb.Thread) {
 	if minute := tx.Now().Unix() / 60; minute != thread.Minute {
 		if thread.ChangesBefore = 0; minute == thread.Minute+1 {
@@ -37,7 +38,7 @@ func changed(tx *entity.Tx, thread *pb.Thread) {
 
 func signal(tx *entity.Tx, thread *pb.Thread) {
 	last := time.UnixMilli(thread.AnnouncedAt)
-	if !last.After(tx.Now()) && tx.Now().Sub(last) < signalInterval { // A time in the future is from a wrong clock.
+	if !last.After(tx.Now()) && tx.Now().Sub(last) < signalInterval { // Ignore a future time left by a wrong clock.
 		if !thread.Due {
 			thread.Due = true
 			tx.TellAtAnonymous(nil, last.Add(signalInterval), &pb.AnnounceCommentsRequest{})
@@ -51,7 +52,7 @@ func signal(tx *entity.Tx, thread *pb.Thread) {
 
 func announce(tx *entity.Tx, _ *pb.AnnounceCommentsRequest) (*pb.AnnounceCommentsResponse, error) {
 	if thread := threads.Edit(tx); thread.Due {
-		thread.Due = false // This timer is used up, also if it has run early.
+		thread.Due = false // Lets signal set a new timer if this one fired early.
 		signal(tx, thread)
 		threads.Put(tx, thread)
 	}

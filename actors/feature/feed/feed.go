@@ -20,15 +20,16 @@ import (
 var Feature = entity.Feature{Name: "feed", Parts: []entity.Part{entity.Query(list), entity.Query(head), entity.Query(rights)}}
 
 const (
-	// maxPosts is the number of posts in a page, and so of the places that it shows.
+	// maxPosts is the default and maximum page size.
 	maxPosts = 20
-	// scanBatch bounds the posts that a page looks at to find those for its reader.
+	// scanBatch limits the posts that one query examines, including posts hidden from the caller.
 	scanBatch = 100
-	// After maxConsecutiveMisses posts of a place that are not for the reader, a page leaps over the next such posts. That counts as
-	// skipCost looks, so a page passes about 40,000 of them.
+	// After maxConsecutiveMisses hidden posts in a row from one source, the query skips that source's
+	// hidden posts in bulk. A skip costs skipCost of the scan budget, so one query can pass about 40,000
+	// hidden posts.
 	maxConsecutiveMisses = 3
 	skipCost             = 4
-	// maxSources bounds the places of a feed. 1,000: about 30 ms.
+	// maxSources limits the tribes and pages in a feed. Reading 1,000 sources takes about 30 ms.
 	maxSources = 1000
 )
 
@@ -51,7 +52,7 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 		return nil, err
 	}
 	resp := &pb.ListFeedResponse{}
-	var next []position // one for each place that has more, the latest last
+	var next []position // the next post of each source, oldest first
 	places, all := sourcesOf(v)
 	for _, id := range places {
 		if s := nextPost(v, id, last); s.seq != 0 {
@@ -60,21 +61,24 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 	}
 	slices.SortFunc(next, earliestFirst)
 	limit := int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
-	v.Unlimited(func() { last, next = fill(v, resp, next, limit) }) // Hidden comments and posts ask more often than a page can foresee.
+	v.Unlimited(func() { last, next = fill(v, resp, next, limit) }) // Hidden posts and comments make the number of asks unpredictable.
 	if resp.Partial = !all; len(next) > 0 {
 		resp.Cursor = entity.JoinCursor(uint64(last.at), last.source, last.seq)
 	}
 	return resp, nil
 }
 
-// fill adds posts to a page. It returns the last spot at which it has looked, and those that are left.
+// fill appends posts to resp. It returns the last position that it examined, and the next position of each
+// remaining source.
 func fill(v *entity.View, resp *pb.ListFeedResponse, next []position, limit int) (last position, rest []position) {
-	// A usual post asks up to ten times: for itself, its author, its comments and theirs, and for what follows it.
+	// A typical post needs up to 10 asks: for the post, its author, its comments, their authors and the
+	// next post.
 	left, missed := min(scanBatch, entity.QueryAsks.Of(v)/20), map[uint64]int{}
 	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
 		last, next = next[len(next)-1], next[:len(next)-1]
 		from := last
-		// After an error it is not for them, or the place is damaged. The others can be read.
+		// An error means that the post is hidden or its source is corrupt. Neither should fail the whole
+		// feed.
 		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.source, Seq: last.seq}); err == nil {
 			add(v, resp, got.Post)
 			bytes, missed[last.source] = bytes+entity.EncodedSize(got.Post), 0
@@ -89,7 +93,8 @@ func fill(v *entity.View, resp *pb.ListFeedResponse, next []position, limit int)
 	return last, next
 }
 
-// skipHidden returns the seq before which a place goes on for the caller, after up to 2,200 posts that are not for them.
+// skipHidden skips up to 2,200 posts that are hidden from the caller, and returns the seq before which to
+// resume reading the source.
 func skipHidden(v *entity.View, from position) uint64 {
 	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.source, Cursor: entity.Cursor(from.seq), Limit: 1})
 	if err != nil {
@@ -101,7 +106,7 @@ func skipHidden(v *entity.View, from position) uint64 {
 	if before, ok := entity.SplitCursor(list.Cursor, 1); ok {
 		return before[0]
 	}
-	return 1 // There is none.
+	return 1 // The source has no more posts.
 }
 
 func parseCursor(cursor string) (position, error) {
@@ -110,12 +115,12 @@ func parseCursor(cursor string) (position, error) {
 	}
 	n, ok := entity.SplitCursor(cursor, 3)
 	if !ok || slices.Max(n) >= 1<<entity.NumberBits || n[2] == 0 {
-		return position{}, entity.InvalidCursor()
+		return position{}, entity.ErrInvalidCursor
 	}
 	return position{int64(n[0]), n[1], n[2]}, nil
 }
 
-// sourcesOf returns the places of the user's feed, and whether those are all.
+// sourcesOf returns the IDs of the tribes and pages in the user's feed, and whether the list is complete.
 func sourcesOf(v *entity.View) (ids []uint64, all bool) {
 	left := min(maxSources, entity.QueryAsks.Of(v)/2, entity.StepReads.Of(v)/4)
 	take := func(id uint64) bool {
@@ -141,7 +146,8 @@ func sourcesOf(v *entity.View) (ids []uint64, all bool) {
 	return ids, true
 }
 
-// nextPost returns the first post of a place that comes after a spot in a feed. Its seq is 0 if there is none.
+// nextPost returns the position of the source's first post after last in feed order. The seq is 0 if there
+// is no such post.
 func nextPost(v *entity.View, place uint64, last position) position {
 	ask := &pb.FeedHeadRequest{ConversationId: place, At: last.at}
 	if place == last.source {
@@ -149,7 +155,7 @@ func nextPost(v *entity.View, place uint64, last position) position {
 	} else if place > last.source {
 		ask.At--
 	}
-	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)               // A damaged place has no posts.
+	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)               // Treat a corrupt source as empty.
 	return position{min(said.GetAt(), last.at), place, said.GetSeq()} // The clock may have been set back between two posts.
 }
 
@@ -158,12 +164,13 @@ func add(v *entity.View, resp *pb.ListFeedResponse, post *pb.PostItem) {
 	if slices.ContainsFunc(resp.Places, func(p *pb.FeedPlace) bool { return p.ConversationId == post.ConversationId }) {
 		return
 	}
-	if place, err := entity.Ask[*pb.FeedPlace](v, &pb.FeedRightsRequest{ConversationId: post.ConversationId}); err == nil { // Otherwise they have just left.
+	if place, err := entity.Ask[*pb.FeedPlace](v, &pb.FeedRightsRequest{ConversationId: post.ConversationId}); err == nil { // Fails if the user has just left.
 		resp.Places = append(resp.Places, place)
 	}
 }
 
-// head reads no row about the caller, which would double the cost of a feed. Only places that their own rows name are asked.
+// head does not check membership, which would double the cost of a feed. It is called only for sources
+// listed in the user's own rows.
 func head(v *entity.View, req *pb.FeedHeadRequest) (*pb.FeedHeadResponse, error) {
 	before, until := uint64(math.MaxUint64), min(req.At, v.Now().UnixMilli())
 	if req.Before != 0 {

@@ -18,7 +18,7 @@ func adminLog(v *entity.View, req *pb.AdminLogRequest) (*pb.AdminLogResponse, er
 		return nil, err
 	}
 	if len(req.Kinds) > len(pb.AdminLogEntry_What_name) {
-		return nil, entity.Errorf(entity.Invalid, "whats names something twice")
+		return nil, entity.ErrFieldInvalid.With("kinds", "must not contain duplicates")
 	}
 	acts, cursor := conversation.AdminLog(v, before, limit, func(act *pb.AdminLogEntry) bool {
 		return (len(req.Kinds) == 0 || slices.Contains(req.Kinds, act.What)) && (req.UserId == "" || req.UserId == act.By || req.UserId == act.UserId)
@@ -31,7 +31,7 @@ func purgeLog(tx *entity.Tx, _ *pb.PurgeAdminLogRequest) (*pb.PurgeAdminLogRespo
 	return &pb.PurgeAdminLogResponse{}, nil
 }
 
-// audited notes the events of other features.
+// audited is a hook that records another feature's event in the admin log.
 func audited[E entity.Message](tx *entity.Tx, event E) error {
 	act := &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED}
 	switch e := any(event).(type) {

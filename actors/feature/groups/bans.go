@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A person who was removed is banned. They cannot join again until an admin invites them or
-// lifts the ban, or its time is over. A person who left by themselves is not banned.
+// Removing a user also bans them. The ban lasts until it expires, or until a moderator lifts it or invites
+// the user again. Users who leave voluntarily are not banned.
 
 func banKey(v entity.Viewer, user string) pb.BanKey {
 	return pb.BanKey{User: entity.UserNumber(v.Self().Tenant, user)}
@@ -22,13 +22,14 @@ func requireUnbanned(v entity.Viewer) error {
 	case !ok:
 		return nil
 	case ban.Until != 0:
-		return entity.Errorf(entity.Denied, "an admin has removed you until %s", time.UnixMilli(ban.Until).UTC().Format(time.RFC3339))
+		return errBannedFromConversationUntil.With(time.UnixMilli(ban.Until).UTC().Format(time.RFC3339))
 	}
-	return entity.Errorf(entity.Denied, "an admin has removed you; only an admin can invite you again")
+	return errBannedFromConversation
 }
 
-// remove removes a person and bans them. Somebody who has already left can be banned, too: otherwise, people could avoid a
-// ban by leaving first. So can somebody who has asked to join. A ban alone has no event, because only admins may see who is banned.
+// remove removes and bans a user. It also accepts users with a join request, and former members, who could
+// otherwise evade a ban by leaving first. Banning a non-member emits no event, because only moderators can
+// see bans.
 func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	me, err := requireRight(tx, pb.Right_BAN)
 	if err == nil && req.DeleteMessages {
@@ -44,15 +45,15 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	case !known && invited:
 		return &pb.RemoveResponse{}, nil
 	case !known:
-		return nil, errNoSuchMember(tx)
+		return nil, errGroupMemberNotFound
 	case req.UserId == me.UserId:
-		return nil, entity.Errorf(entity.Invalid, "you cannot remove yourself; use Groups.Leave")
+		return nil, errCannotRemoveSelf
 	case them.GetRole() == pb.Role_OWNER && tx.Caller().IsTenant():
-		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
+		return nil, errCannotRemoveOwner
 	case !conversation.Outranks(tx, me, them):
-		return nil, errOutranked(me, them, "remove")
+		return nil, errOutranked(me, them)
 	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesParentTribe(tx, req.UserId):
-		return nil, entity.Errorf(entity.Denied, "an open group of a tribe is open to the tribe's moderators; close it first")
+		return nil, errCannotRemoveTribeModerator
 	}
 	if until := endOfSanction(tx, req.Until); old == nil || old.Until != until {
 		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})
@@ -60,7 +61,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	if there {
 		conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
 		reviewInvitations(tx, them)
-	} else if old == nil { // They may be reading what is public.
+	} else if old == nil { // A non-member may be subscribed to public content.
 		tx.SignalAnonymous([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
 	}
 	conversation.MarkExpelled(tx, req.UserId)
@@ -78,7 +79,7 @@ func ban(tx *entity.Tx, row *pb.Ban) {
 	scheduleSanctionEnd(tx, key)
 }
 
-// liftBan has no event, because only admins may see who is banned.
+// liftBan deletes a user's ban, if any. It emits no event, because only moderators can see bans.
 func liftBan(tx *entity.Tx, user string) {
 	key := banKey(tx, user)
 	if row, ok := conversation.Bans.Get(tx, key); ok {
@@ -88,7 +89,7 @@ func liftBan(tx *entity.Tx, user string) {
 	}
 }
 
-// listBans returns the banned users in the order of their numbers.
+// listBans returns a page of banned users, sorted by user number.
 func listBans(v *entity.View, req *pb.BansRequest) (*pb.BansResponse, error) {
 	if _, err := requireRight(v, pb.Right_BAN); err != nil {
 		return nil, err
@@ -114,7 +115,7 @@ func unban(tx *entity.Tx, req *pb.UnbanRequest) (*pb.UnbanResponse, error) {
 		return nil, err
 	}
 	if !entity.ValidUserID(req.UserId) {
-		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
+		return nil, entity.ErrInvalidUserID.With("user_id")
 	}
 	liftBan(tx, req.UserId)
 	return &pb.UnbanResponse{}, nil

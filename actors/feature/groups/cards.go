@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,13 +10,13 @@ import (
 	"kith/actors/pb"
 )
 
-// The limits of attributes are those of Easemob.
+// Limits on member attributes, which match Easemob's.
 const (
 	maxAttributeKeyBytes   = 16
 	maxAttributeValueBytes = 512
-	maxAttributesBytes     = 4 << 10 // Keys and values of one member.
+	maxAttributesBytes     = 4 << 10 // Total size of one member's keys and values.
 	maxCardsPerCall        = 10
-	// maxAttributes bounds their number, because each takes 20 more bytes as JSON.
+	// maxAttributes limits the attributes per member, because each adds 20 bytes of JSON overhead.
 	maxAttributes = 64
 )
 
@@ -25,7 +26,7 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 		return nil, err
 	}
 	if len(req.UserIds) > maxCardsPerCall {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d members can be read at a time", maxCardsPerCall)
+		return nil, entity.ErrTooManyItems.With("user_ids", maxCardsPerCall)
 	}
 	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.NewReader(v, v.Caller())
 	for i, id := range req.UserIds {
@@ -47,7 +48,8 @@ func seesSanctions(v entity.Viewer, me *pb.Member) bool {
 	return conversation.LocalRights(v, me)&conversation.ModeratorRights != 0
 }
 
-// cardOf describes a member. Only the whole card says what was taken from them, and how they came.
+// cardOf converts a member to its API form. Restrictions, deny-only and lapsed roles, and the join method
+// are included only if whole is true.
 func cardOf(v entity.Viewer, m *pb.Member, whole bool) *pb.GroupMember {
 	info := conversation.Of(v)
 	card := &pb.GroupMember{UserId: m.UserId, Role: m.Role, JoinedAt: m.JoinedAt, Title: m.Title, Roles: existing(info, m.Roles)}
@@ -61,7 +63,7 @@ func cardOf(v entity.Viewer, m *pb.Member, whole bool) *pb.GroupMember {
 
 func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleResponse, error) {
 	title := strings.TrimSpace(req.Title)
-	me, them, err := requireCard(tx, req.UserId, "give a title to")
+	me, them, err := requireCard(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
@@ -70,13 +72,13 @@ func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleR
 			return nil, err
 		}
 	}
-	switch err := validateLine(title, "a title", maxTitleChars); {
+	switch err := validateLine(title, "title", maxTitleChars); {
 	case err != nil:
 		return nil, err
 	case title == them.Title:
 		return &pb.SetMemberTitleResponse{}, nil
 	case title != "" && them.Number != me.Number && !mayPromote(tx, them):
-		return nil, entity.Errorf(entity.Denied, "this person cannot be given a title")
+		return nil, errTitleNotAssignable
 	}
 	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_TITLE_SET, UserId: them.UserId, Name: title})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Title = title })
@@ -84,8 +86,9 @@ func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleR
 	return &pb.SetMemberTitleResponse{}, nil
 }
 
-// requireCard returns the caller and a member, if that is the caller, or somebody whose card they may change.
-func requireCard(tx *entity.Tx, user, act string) (me, them *pb.Member, err error) {
+// requireCard returns the memberships of the caller and user, or an error if the caller may not edit that
+// user's title and attributes.
+func requireCard(tx *entity.Tx, user string) (me, them *pb.Member, err error) {
 	if _, me, err = require(tx); err != nil || user != "" && user == me.UserId {
 		return me, me, err
 	}
@@ -93,22 +96,22 @@ func requireCard(tx *entity.Tx, user, act string) (me, them *pb.Member, err erro
 		return nil, nil, err
 	}
 	if them, err = find(tx, user); err == nil && me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) {
-		err = errOutranked(me, them, act)
+		err = errOutranked(me, them)
 	}
 	return me, them, err
 }
 
 func setAttributes(tx *entity.Tx, req *pb.SetMemberAttributesRequest) (*pb.SetMemberAttributesResponse, error) {
-	me, them, err := requireCard(tx, req.UserId, "change the attributes of")
+	me, them, err := requireCard(tx, req.UserId)
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(req.Attributes, func(a *pb.MemberAttribute) bool { return a.GetValue() != "" }) { // Others read them.
+	if slices.ContainsFunc(req.Attributes, func(a *pb.MemberAttribute) bool { return a.GetValue() != "" }) { // Attributes are visible to other members, like messages.
 		if err := conversation.RequireNotDenied(tx, me, pb.Right_SEND); err != nil {
 			return nil, err
 		}
 		if them.Number != me.Number && !mayPromote(tx, them) {
-			return nil, entity.Errorf(entity.Denied, "this person cannot be given attributes")
+			return nil, errAttributesNotAssignable
 		}
 	}
 	key := pb.MemberAttributesKey{Member: them.Number}
@@ -125,18 +128,17 @@ func setAttributes(tx *entity.Tx, req *pb.SetMemberAttributesRequest) (*pb.SetMe
 }
 
 func merge(row *pb.MemberAttributes, changes []*pb.MemberAttribute) error {
-	tooMany := entity.Errorf(entity.TooLarge, "a member has at most %d attributes, of %d bytes in all", maxAttributes, maxAttributesBytes)
 	if len(changes) > 2*maxAttributes {
-		return tooMany
+		return errTooManyMemberAttributes.With(maxAttributes, maxAttributesBytes)
 	}
 	for _, a := range changes {
 		switch {
 		case a.GetKey() == "" || len(a.Key) > maxAttributeKeyBytes:
-			return entity.Errorf(entity.Invalid, "the key of an attribute has from 1 to %d bytes", maxAttributeKeyBytes)
+			return entity.ErrFieldInvalid.With("attributes.key", fmt.Sprintf("must be 1 to %d bytes long", maxAttributeKeyBytes))
 		case len(a.Value) > maxAttributeValueBytes:
-			return entity.Errorf(entity.TooLarge, "the value of an attribute has at most %d bytes", maxAttributeValueBytes)
+			return entity.ErrFieldTooLarge.With("attributes.value", maxAttributeValueBytes)
 		case strings.ContainsFunc(a.Key+a.Value, func(r rune) bool { return r < ' ' && r != '\n' }):
-			return entity.Errorf(entity.Invalid, "an attribute must not contain control characters except newlines")
+			return entity.ErrFieldInvalid.With("attributes", "must not contain control characters other than newlines")
 		}
 		row.Attributes = slices.DeleteFunc(row.Attributes, func(old *pb.MemberAttribute) bool { return old.Key == a.Key })
 		if a.Value != "" {
@@ -149,7 +151,7 @@ func merge(row *pb.MemberAttributes, changes []*pb.MemberAttribute) error {
 		bytes += len(a.Key) + len(a.Value)
 	}
 	if bytes > maxAttributesBytes || len(row.Attributes) > maxAttributes {
-		return tooMany
+		return errTooManyMemberAttributes.With(maxAttributes, maxAttributesBytes)
 	}
 	return nil
 }

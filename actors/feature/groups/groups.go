@@ -1,10 +1,10 @@
-// Package groups implements conversations with an owner, admins and members. Channels and tribes
-// use its membership and moderation methods, too.
+// Package groups implements conversations with an owner, admins and members. Channels and tribes also use
+// its membership and moderation methods.
 //
-// groups.go creates groups and changes their settings. Users join through join.go, invitations.go,
-// join_requests.go and links.go. members.go, roles.go and cards.go manage members, custom roles and
-// titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks
-// memberships after an age correction.
+// groups.go creates groups and changes their settings. join.go, invitations.go, join_requests.go and
+// links.go implement the ways to join. members.go, roles.go and cards.go manage members, custom roles and
+// titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks memberships
+// after an age correction.
 package groups
 
 import (
@@ -92,30 +92,28 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.After(audited[*pb.AutoDeleteChanged]),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{
-		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Most groups are open, so that others join them.
+		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Mostly open, so that simulated users can join.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
 		"max_uses": {"0", "1"}, "withheld": {"SEND_IMAGES", "REACT"},
 	},
 }}
 
-// The maximum numbers of people. Neither the time of a Step nor the memory depends on the
-// number of members: a conversation above large_above reads only the row of the caller, and
-// long work is done in pages.
+// Membership limits. Step time and memory use do not grow with the member count: conversations larger than
+// large_above read only the caller's row, and bulk work is done in batches.
 var (
 	maxGroupMembers = policy.NewInt("max_group_members", 100_000, policy.Setting[int]{Unit: "members", Min: 2, Max: 100_000,
-		About: "bounds the number of people in a group. 100,000: we have measured groups up to this size."})
+		About: "limits the number of members in a group or tribe. The default of 100,000 is the largest size that has been benchmarked."})
 	maxSubscribers = policy.NewInt("max_subscribers", 1_000_000, policy.Setting[int]{Unit: "members", Min: 2, Max: 10_000_000,
-		About: "bounds the number of people in a channel. 1,000,000: each person needs four small rows, and to dissolve such a channel takes 10,000 steps."})
+		About: "limits the number of subscribers in a channel. Each subscriber uses four small rows, and dissolving a channel with 1,000,000 subscribers takes 10,000 steps."})
 	subscribersShown = policy.NewInt("subscribers_shown", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 1000,
-		About: "is the number of subscribers of a channel that its admins can list. 200, as in Telegram."})
+		About: "limits the number of subscribers that a channel's admins can list. The default matches Telegram."})
 	maxAdmins = policy.NewInt("max_admins", 100, policy.Setting[int]{Unit: "members", Min: 1, Max: 500,
-		About: "bounds the number of admins of a group or a channel, including the owner. 100: Easemob allows 99 in addition to the owner, and Telegram allows 50."})
+		About: "limits the number of admins in a group or channel, including the owner. For comparison, Easemob allows 99 plus the owner, and Telegram allows 50."})
 )
 
-// create needs no permission: anybody may create a group.
 func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse, error) {
 	if conversation.Info.Has(tx) {
-		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a group")
+		return nil, entity.ErrRequestIDReused
 	}
 	info := &pb.Conversation{
 		Type: pb.Conversation_GROUP, CreatedAt: tx.Now().UnixMilli(),
@@ -173,7 +171,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 	return resp, nil
 }
 
-// publicPreview returns what a conversation shows to people who may join it, or may ask to.
+// publicPreview returns the details shown to non-members who can join or request to join.
 func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
 	way, err := joinMethodFor(v, req.Link)
 	if err != nil {
@@ -184,7 +182,7 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule,
 		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)),
 	}
-	if info.Type != pb.Conversation_TRIBE { // For strangers, a tribe has its description.
+	if info.Type != pb.Conversation_TRIBE { // A tribe shows non-members its description instead.
 		resp.Announcement = info.Announcement
 	}
 	return resp, nil
@@ -206,7 +204,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		}
 	}
 	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !conversation.MayShowAdmins(tx) {
-		return nil, entity.Errorf(entity.Denied, "the group cannot be opened while somebody has a role who was added and has not chosen to take part")
+		return nil, errGroupHasInactiveAdmins
 	}
 	info := conversation.Info.Edit(tx)
 	apply(info, req)
@@ -217,7 +215,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 		return nil, err
 	}
 	if proto.Equal(old, info) {
-		return &pb.ChangeGroupResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ChangeGroupResponse{}, nil
 	}
 	conversation.AuditSettings(tx, old, info)
 	conversation.Info.Put(tx, info)
@@ -228,7 +226,7 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	return &pb.ChangeGroupResponse{}, nil
 }
 
-// apply changes the fields that the request sets, and no others.
+// apply copies the fields that are set in req to info.
 func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	if req.Name != nil {
 		info.Name = *req.Name
@@ -248,7 +246,7 @@ func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	conversation.MergePermissions(info.Permissions, req.Permissions)
 }
 
-// requireRight returns the caller's row, or an error if they lack a right in a conversation that has admins.
+// requireRight is like require, but also returns an error if the caller lacks right.
 func requireRight(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	_, me, err := require(v)
 	if err != nil {
@@ -257,8 +255,8 @@ func requireRight(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	return me, conversation.RequireRight(v, me, right)
 }
 
-// require returns the group or channel and the caller's row in it. It returns an error if the
-// caller is not a member, or if the conversation is neither a group nor a channel.
+// require returns the conversation and the caller's membership. It returns an error unless the caller is a
+// member and the conversation is a group, channel or tribe.
 func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
@@ -268,8 +266,8 @@ func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	case conversation.IsManaged(info):
 		return info, me, nil
 	case info.Type == pb.Conversation_PAGE:
-		return nil, nil, entity.Errorf(entity.Invalid, "this is the page of a person: use the methods of Pages")
+		return nil, nil, errNotAvailableForPages
 	default:
-		return nil, nil, entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
+		return nil, nil, conversation.ErrNotGroupOrChannel
 	}
 }

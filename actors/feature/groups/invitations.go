@@ -11,17 +11,17 @@ import (
 	"kith/actors/user"
 )
 
-// People who do not let the caller add them get an invitation. It is a row of the conversation,
-// which lets them in, and a row of their own, which tells them. Nobody learns whether somebody
-// has seen, declined or never received it.
+// Users who cannot be added directly receive an invitation. It is stored twice: on the conversation, to
+// authorize the join, and on the user, to list it. The sender never learns whether it was delivered, seen
+// or declined.
 
 var (
 	invitationWindow = policy.NewDuration("invitation_window", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
-		About: "is the time in which an invitation to a group or a channel can be accepted. 7 d."})
+		About: "is how long an invitation to a group or channel stays valid."})
 	maxInvitations = policy.NewInt("max_invitations", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 5000,
-		About: "bounds the people who have an invitation to one group or channel that they have not answered. 1,000: enough for a club."})
+		About: "limits the number of pending invitations to one group or channel."})
 	maxReceived = policy.NewInt("max_invitations_received", 100, policy.Setting[int]{Unit: "invitations", Min: 0, Max: 1000,
-		About: "bounds the invitations that one person can have. More of them do not arrive. 100: nobody reads longer lists."})
+		About: "limits the number of pending invitations that a user can have. Further invitations are silently dropped."})
 )
 
 var (
@@ -34,15 +34,17 @@ func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
 }
 
 const (
-	// maxInviters bounds the members whom an invitation remembers.
+	// maxInviters limits the inviters recorded per invitation.
 	maxInviters = 16
-	// maxFromOne bounds the invitations that somebody has from one person, so that others still arrive.
+	// maxFromOne limits a user's pending invitations from a single sender, so that one sender cannot fill
+	// their inbox.
 	maxFromOne = 10
-	// reviewBatch is the number of invitations, dialogs or members that one Step looks at.
+	// reviewBatch limits the invitations, dialogs or members that one Step processes.
 	reviewBatch = 50
 )
 
-// chargeInvitations checks that the conversation has room for invitations, and takes them from the caller's daily quota.
+// chargeInvitations checks the conversation's limit on pending invitations, and charges the new ones to
+// the caller's daily quota.
 func chargeInvitations(tx *entity.Tx, users []string) error {
 	n, most := 0, maxInvitations.Of(tx)
 	for _, user := range users {
@@ -54,7 +56,7 @@ func chargeInvitations(tx *entity.Tx, users []string) error {
 		n += invitedPeople.Count(tx, nil)
 	}
 	if n > most {
-		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
+		return errTooManyPendingInvitations.With(most)
 	}
 	if len(users) > 0 && conversation.HidesMembers(tx) {
 		useChannelQuota(tx, len(users))
@@ -62,11 +64,12 @@ func chargeInvitations(tx *entity.Tx, users []string) error {
 	return spend(tx, len(users))
 }
 
-// chargeAllNamed is chargeInvitations for somebody who may not see the members. The number of open invitations would tell them who is
-// one. So everybody whom they name counts, towards a daily quota that allows max_invitations in the time that an invitation lasts.
+// chargeAllNamed replaces chargeInvitations for callers who cannot see the member list, because the number
+// of pending invitations would reveal who is already a member. It charges every requested user to a daily
+// quota equivalent to max_invitations per invitation_window.
 func chargeAllNamed(tx *entity.Tx, named int) error {
 	if row, _ := channelQuotas.Get(tx); maxInvitations.Of(tx) == 0 || channelQuota(tx).Exhausted(tx.Now(), row.GetCountsUntil()) {
-		return entity.Errorf(entity.TooLarge, "many people have been invited here today; try again tomorrow")
+		return errChannelInvitationLimitReached
 	}
 	useChannelQuota(tx, named)
 	return spend(tx, named)
@@ -82,8 +85,8 @@ func useChannelQuota(tx *entity.Tx, n int) {
 	channelQuotas.Put(tx, row)
 }
 
-// sendInvitation runs on the conversation. For somebody who was banned it lifts the ban: the caller has
-// checked that it may.
+// sendInvitation stores an invitation and delivers it to user. It also lifts any ban on user, so callers
+// must first check that this is allowed.
 func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	liftBan(tx, user)
 	key := invitedKey(tx, user)
@@ -100,7 +103,7 @@ func sendInvitation(tx *entity.Tx, user string, by *pb.Member) {
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.InvitedRequest{ConversationId: tx.Self().ID, UserId: user})
 }
 
-// inviters returns the member numbers of those from whom the caller has an invitation.
+// inviters returns the member numbers of the caller's inviters, starting with the latest.
 func inviters(v entity.Viewer) []uint32 {
 	row, _ := invitedPeople.Get(v, invitedKey(v, v.Caller().User))
 	if row.GetBy() == 0 || row.UserId != v.Caller().User {
@@ -109,8 +112,9 @@ func inviters(v entity.Viewer) []uint32 {
 	return append([]uint32{row.By}, row.Earlier...)
 }
 
-// isInvited reports whether the caller has an invitation from somebody who may still invite, and has
-// not blocked them since. A minor must also have received it.
+// isInvited reports whether the caller has a valid invitation. At least one inviter must still have the
+// INVITE right and must not have blocked the caller. For a minor, the invitation must also have been
+// delivered.
 func isInvited(v entity.Viewer) bool {
 	var each []*pb.PersonStatusRequest
 	for _, number := range inviters(v) {
@@ -127,10 +131,10 @@ func isInvited(v entity.Viewer) bool {
 	return stands && me.Err == nil && (!me.Reply.Minor || hasReceived(v))
 }
 
-// hasReceived reports whether the invitation is in the caller's own list. The conversation cannot know that it
-// never arrived, or that a corrected age has ended it.
+// hasReceived reports whether the invitation is in the caller's own list. The conversation's row does not
+// show whether it was dropped on delivery or after an age correction.
 func hasReceived(v entity.Viewer) bool {
-	theirs, _ := entity.Ask[*pb.InvitationsResponse](v, &pb.InvitationsRequest{}) // Without an answer there is none.
+	theirs, _ := entity.Ask[*pb.InvitationsResponse](v, &pb.InvitationsRequest{}) // Treat an error as no invitation.
 	return slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == v.Self().ID })
 }
 
@@ -141,7 +145,8 @@ func anyMayInvite(v entity.Viewer, numbers []uint32) bool {
 	})
 }
 
-// reviewInviters is for a Step in which members may lose the right to invite. Their links and invitations end with it.
+// reviewInviters cancels the links and invitations of members who lack the INVITE right. Call it after any
+// change that can remove that right.
 func reviewInviters(tx *entity.Tx) {
 	reviewLinks(tx)
 	for _, row := range invitedPeople.Scan(tx, nil) {
@@ -152,10 +157,11 @@ func reviewInviters(tx *entity.Tx) {
 	}
 }
 
-// reviewInvitations is for a Step in which somebody ceases to be a member. It also ends their links. With an owner, all may do.
+// reviewInvitations cancels the invitations and links of a departing member. When the owner leaves, it
+// rechecks all invitations and join requests.
 func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
 	reviewLinks(tx)
-	if leaving.Role == pb.Role_OWNER { // It may have ended with them.
+	if leaving.Role == pb.Role_OWNER { // The conversation may have been dissolved.
 		if applicants.Any(tx, nil) {
 			tx.Continue(&pb.EndJoinRequestsRequest{})
 		}
@@ -211,22 +217,23 @@ func invitationEnds(tx *entity.Tx, req *pb.InvitationEndsRequest) (*pb.Invitatio
 	return &pb.InvitationEndsResponse{}, nil
 }
 
-// mayAdd runs on the user whom the caller wants to add.
+// mayAdd reports whether the caller may add a user without an invitation. It runs on that user's entity.
 func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.MayAddResponse{Yes: true}, nil
 	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
-		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a refusal.
+		return &pb.MayAddResponse{}, nil // A missing user looks the same as one who does not allow it.
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
 	return &pb.MayAddResponse{Yes: user.DecideContact(v, other, pb.PrivacyAction_INVITE) == user.ContactAllowed && !addsTooOften(v)}, nil
 }
 
-// invited runs on the user who was invited. What they do not want to receive is dropped here.
+// invited stores an invitation on the invitee's entity. It silently drops the invitation if their privacy
+// settings reject it or their inbox is full.
 func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error) {
 	account, _ := user.Accounts.Get(tx)
-	if account.GetUserId() != req.UserId { // Nobody is here who could find it, or have it erased later.
+	if account.GetUserId() != req.UserId { // No such account, so erasure would never reach the conversation's row.
 		tx.Tell(entity.Conversation(tx.Self().Tenant, req.ConversationId), &pb.InvitationEndsRequest{UserId: req.UserId})
 		return &pb.InvitedResponse{}, nil
 	}
@@ -274,13 +281,13 @@ func invitations(v *entity.View, _ *pb.InvitationsRequest) (*pb.InvitationsRespo
 	return resp, nil
 }
 
-// onPersonBlocked ends the invitations from somebody whom the user has just blocked.
+// onPersonBlocked deletes the pending invitations from the newly blocked user.
 func onPersonBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
 	drop(tx, func(by string) bool { return by == said.UserId })
 	return nil
 }
 
-// drop deletes the user's invitations from some people.
+// drop deletes the user's invitations whose sender matches from.
 func drop(tx *entity.Tx, from func(userID string) bool) {
 	for key, row := range user.Invitations.Scan(tx, nil) {
 		if from(row.By) {

@@ -14,7 +14,7 @@ func invite(tx *entity.Tx, req *pb.InviteRequest) (*pb.InviteResponse, error) {
 		return nil, err
 	}
 	if len(req.UserIds) == 0 {
-		return nil, entity.Errorf(entity.Invalid, "user_ids is empty: list the people to invite")
+		return nil, entity.ErrFieldRequired.With("user_ids")
 	}
 	willing, err := filterAddable(tx, req.UserIds, req.Via)
 	if err != nil {
@@ -28,7 +28,7 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 		return nil, err
 	}
 	if req.Via == 0 {
-		return nil, entity.Errorf(entity.Invalid, "via is missing: set it to the conversation whose members you want to invite")
+		return nil, entity.ErrFieldRequired.With("via")
 	}
 	page, err := entity.Ask[*pb.MembersToInviteResponse](tx, &pb.MembersToInviteRequest{ConversationId: req.Via, Cursor: req.Cursor})
 	if err != nil {
@@ -38,30 +38,29 @@ func inviteAll(tx *entity.Tx, req *pb.InviteAllRequest) (*pb.InviteAllResponse, 
 	return &pb.InviteAllResponse{UserIds: all.GetUserIds(), Invited: all.GetInvited(), Refused: all.GetRefused(), Cursor: page.Cursor}, err
 }
 
-// requireInviter returns the caller's row. It returns an error if the caller may not invite
-// people here, or if via cannot be the conversation from which they know these people.
+// requireInviter returns the caller's membership, or an error if they lack the INVITE right or via is
+// invalid.
 func requireInviter(tx *entity.Tx, via uint64) (*pb.Member, error) {
 	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
 	if via >= 1<<entity.NumberBits || via == tx.Self().ID {
-		return nil, entity.Errorf(entity.Invalid, "via must be another conversation in which you are a member with them")
+		return nil, entity.ErrFieldInvalid.With("via", "must be the ID of another conversation that you share with these users")
 	}
 	return me, conversation.RequireRight(tx, me, pb.Right_INVITE)
 }
 
-// filterAddable returns those of the given users whom the caller may add without an invitation. Each of
-// them decides that. Many allow it to people with whom they have a direct conversation, or share
-// the conversation via.
+// filterAddable returns the users whose privacy settings let the caller add them without an invitation.
+// Sharing a direct conversation or the conversation via makes the caller an acquaintance.
 func filterAddable(tx *entity.Tx, users []string, via uint64) (willing []string, err error) {
 	if most := conversation.MaxInvites.Of(tx); len(users) > most {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be invited at a time", most)
+		return nil, errTooManyInvitees.With(most)
 	}
 	var absent []string
 	for i, user := range users {
 		if !entity.ValidUserID(user) {
-			return nil, entity.Errorf(entity.Invalid, "user_ids: %s", entity.UserIDRule)
+			return nil, entity.ErrInvalidUserID.With("user_ids")
 		}
 		if _, there := conversation.Member(tx, user); there && !conversation.HidesMembers(tx) || slices.Contains(users[:i], user) {
 			continue
@@ -78,26 +77,26 @@ func filterAddable(tx *entity.Tx, users []string, via uint64) (willing []string,
 	return conversation.Addable(tx, absent, shared.UserIds), nil
 }
 
-// membersToInvite returns a page of the people who are in a conversation with the caller. It refuses
-// channels, because their subscribers do not know each other.
+// membersToInvite returns a page of members for InviteAll. It rejects channels, whose subscribers are
+// hidden from each other.
 func membersToInvite(v *entity.View, req *pb.MembersToInviteRequest) (*pb.MembersToInviteResponse, error) {
 	me, err := conversation.RequireMember(v)
 	switch most := conversation.MaxInvites.Of(v); {
 	case err != nil:
 		return nil, err
 	case conversation.HidesMembers(v):
-		return nil, entity.Errorf(entity.Denied, "the subscribers of a channel do not know each other: invite people whom you know from another conversation")
+		return nil, errCannotInviteSubscribers
 	case conversation.Of(v).Type == pb.Conversation_DIRECT:
-		return nil, entity.Errorf(entity.Invalid, "invite the other person in a direct conversation by their user id")
+		return nil, entity.ErrFieldInvalid.With("via", "must not be a direct conversation; use Groups.Invite instead")
 	case int(conversation.Of(v).Members) > most && !conversation.Can(v, me, pb.Right_APPROVE):
-		return nil, entity.Errorf(entity.Denied, "only admins can invite all members of a conversation with more than %d people", most)
+		return nil, errBulkInviteDenied.With(most)
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, uint32(conversation.MaxInvites.Of(v)))
 	if err != nil {
 		return nil, err
 	}
 	users, cursor := conversation.MembersAfter(v, after, limit)
-	users = slices.DeleteFunc(users, entity.IsAssistant) // Only who names one adds it.
+	users = slices.DeleteFunc(users, entity.IsAssistant) // Assistants must be added explicitly.
 	resp := &pb.MembersToInviteResponse{UserIds: users, Cursor: cursor}
 	if int(conversation.Of(v).Members) <= conversation.MaxAcquainted.Of(v) {
 		resp.Acquainted = conversation.AcquaintedMembers(v, me, conversation.ActiveMembers(v, users))
@@ -105,9 +104,9 @@ func membersToInvite(v *entity.View, req *pb.MembersToInviteRequest) (*pb.Member
 	return resp, nil
 }
 
-// admitAll lets in those of the given users who are willing, and invites the others and those
-// who were members before. Banned users are only invited with an amnesty. If the caller may not see the
-// members, the result does not depend on who is a member or is banned.
+// admitAll adds the users that are in willing, and sends invitations to the remaining users and to former
+// members. Banned users are skipped unless liftBans is true. If the caller cannot see the member list, the
+// response does not reveal who is a member or banned.
 func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.InviteResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
@@ -120,7 +119,7 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 			continue
 		}
 		m, there := conversation.Member(tx, user)
-		left := m != nil && !there && !entity.IsAssistant(user) // It could not accept an invitation.
+		left := m != nil && !there && !entity.IsAssistant(user) // Assistants cannot accept invitations.
 		will := slices.Contains(willing, user)
 		barred := !there && (!liftBans && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
 		switch {
@@ -156,8 +155,8 @@ func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.Invite
 	return resp, admit(tx, joinMethod{how: pb.Admission_ADDED}, fresh...)
 }
 
-// admit is the end of all ways in. It lifts bans, and ends invitations and requests. In a channel there is no event, because
-// subscribers may not see who else subscribes.
+// admit makes users members, and clears their bans, invitations and join requests. Every join method ends
+// here. It emits no event in a channel, whose subscribers are hidden from each other.
 func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 	if err := requireRoom(tx, len(users)); err != nil {
 		return err
@@ -178,7 +177,7 @@ func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 	if err := conversation.Admit(tx, said, w.how, by, users...); err != nil {
 		return err
 	}
-	endRequestsOf(tx, users...) // After their dialogs have heard of it: see onDialogJoined.
+	endRequestsOf(tx, users...) // Must follow Admit, because onDialogJoined checks for the request.
 	if w.link != 0 {
 		for _, user := range users {
 			useLink(tx, w.link, user)
@@ -194,35 +193,36 @@ func requireRoom(tx *entity.Tx, more int) error {
 		most = maxSubscribers.Of(tx)
 	}
 	if int(info.GetMembers())+more > most {
-		return entity.Errorf(entity.TooLarge, "a %s can have at most %d members", conversation.Noun(info), most)
+		return errTooManyMembers.With(most)
 	}
 	return nil
 }
 
-// join lets in people with an invitation or a link, and anybody who knows the id of an open conversation.
+// join admits the caller if the conversation is open, or if they have an invitation or an invite link.
 func join(tx *entity.Tx, req *pb.JoinRequest) (*pb.JoinResponse, error) {
 	user := tx.Caller().User
 	if _, ok := conversation.Member(tx, user); ok {
 		_, _, err := require(tx)
-		return &pb.JoinResponse{}, err // They are in it already.
+		return &pb.JoinResponse{}, err // Already a member.
 	}
 	way, err := joinMethodFor(tx, req.Link)
 	switch {
 	case err != nil:
 		return nil, err
 	case way.how == pb.Admission_APPROVED:
-		return nil, entity.Errorf(entity.Denied, "a moderator must let you in: use Groups.AskToJoin")
+		return nil, errApprovalRequired
 	}
 	return &pb.JoinResponse{}, admit(tx, way, user)
 }
 
-// joinMethod says how a user joins a conversation.
+// joinMethod describes how a user joins a conversation.
 type joinMethod struct {
 	how  pb.Admission_How
-	link uint32 // its id; 0: none
+	link uint32 // invite link ID, or 0
 }
 
-// joinMethodFor returns the easiest way in for the caller, who may have the token of a link. APPROVED means that they can only ask.
+// joinMethodFor returns the most direct way for the caller to join, given an optional invite link token.
+// Admission_APPROVED means that they must send a join request.
 func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
 	var w joinMethod
 	switch id, link := findLink(v, token); {
@@ -238,16 +238,16 @@ func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
 	}
 	switch {
 	case w == joinMethod{} && token != "":
-		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
+		return w, errInviteLinkInvalid
 	case w == joinMethod{}:
 		return w, conversation.ErrNotFound
-	case w.how == pb.Admission_OPEN && conversation.ModeratesParentTribe(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
+	case w.how == pb.Admission_OPEN && conversation.ModeratesParentTribe(v, v.Caller().User): // Bans cannot keep tribe moderators out of an open group.
 		return w, nil
 	}
 	return w, requireUnbanned(v)
 }
 
-// closed reports whether nobody can join: the conversation was dissolved, or has no members left.
+// closed reports whether the conversation cannot be joined because it is empty, dissolved or frozen.
 func closed(v entity.Viewer) bool {
 	info := conversation.Of(v)
 	return info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen

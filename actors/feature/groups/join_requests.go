@@ -13,19 +13,22 @@ import (
 	"kith/actors/user"
 )
 
-// A request to join is a row of the conversation, which moderators read, and a row of the person, which counts it.
+// A join request is stored twice: on the conversation, for moderators to review, and on the user, to
+// enforce maxOwnRequests.
 
 const (
-	// requestTTL is how long a request waits for a decision, and declinedWait how long somebody waits who was declined.
+	// requestTTL is how long a request stays pending. declinedWait is how long a declined user must wait
+	// before asking again.
 	requestTTL   = 30 * 24 * time.Hour
 	declinedWait = 24 * time.Hour
-	// maxRequests bounds the open requests of a conversation, and as many declined ones are remembered: one Step reads them all.
+	// maxRequests limits a conversation's pending requests and, separately, its declined requests. The
+	// limit is low because one Step reads them all.
 	maxRequests = 500
-	// maxOwnRequests bounds the open requests of a person, each of which puts a text before strangers.
-	maxOwnRequests = 20
-	// maxRequestChars bounds the text of a request.
+	// maxOwnRequests limits a user's pending requests. Each one shows text to strangers, so they could be
+	// used for spam.
+	maxOwnRequests  = 20
 	maxRequestChars = 500
-	// requestsBatch bounds a page of requests, and how far Get counts them.
+	// requestsBatch is the maximum page size for requests, and caps the count that Get returns.
 	requestsBatch = 100
 )
 
@@ -38,7 +41,7 @@ func applicantKey(v entity.Viewer, user string) pb.ApplicantKey {
 	return pb.ApplicantKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }
 
-// requestOf returns the open or declined request of somebody, or nil.
+// requestOf returns a user's pending or recently declined request, or nil.
 func requestOf(v entity.Viewer, user string) *pb.Applicant {
 	if row, ok := applicants.Get(v, applicantKey(v, user)); ok && row.UserId == user && !ended(v, row.Until) {
 		return row
@@ -50,7 +53,8 @@ func isOpen(v entity.Viewer, row *pb.Applicant) bool {
 	return row != nil && !row.Declined && !ended(v, row.Until)
 }
 
-// countRequests counts the open requests, up to a number.
+// countRequests returns the number of pending requests and of rows scanned. It stops when open reaches
+// most.
 func countRequests(v entity.Viewer, most int) (open, all int) {
 	for _, row := range applicants.Scan(v, nil) {
 		if all++; isOpen(v, row) {
@@ -66,7 +70,7 @@ func countRequests(v entity.Viewer, most int) (open, all int) {
 func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, error) {
 	me := tx.Caller().User
 	if _, here := conversation.Member(tx, me); here {
-		return nil, entity.Errorf(entity.Conflict, "you are a member already")
+		return nil, errAlreadyMember
 	}
 	way, err := joinMethodFor(tx, req.Link)
 	old := requestOf(tx, me)
@@ -74,13 +78,13 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	case err != nil:
 		return nil, err
 	case way.how != pb.Admission_APPROVED:
-		return nil, entity.Errorf(entity.Invalid, "you need not ask: use Groups.Join")
+		return nil, errApprovalNotRequired
 	case utf8.RuneCountInString(req.Text) > maxRequestChars:
-		return nil, entity.Errorf(entity.TooLarge, "the text of a request has at most %d characters", maxRequestChars)
+		return nil, errJoinRequestTooLong.With(maxRequestChars)
 	case strings.ContainsFunc(req.Text, func(r rune) bool { return unicode.IsControl(r) && r != '\n' }):
-		return nil, entity.Errorf(entity.Invalid, "the text of a request must not contain control characters except newlines")
+		return nil, entity.ErrFieldInvalid.With("text", "must not contain control characters other than newlines")
 	case old.GetDeclined():
-		return nil, entity.Errorf(entity.Denied, "your request was declined; you can ask again a day after that")
+		return nil, errJoinRequestDeclined
 	case old != nil:
 		old = old.CloneVT()
 		old.Text = req.Text
@@ -98,7 +102,8 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	return &pb.AskToJoinResponse{}, nil
 }
 
-// notifyOfRequests gives or withdraws a notice. It is for tribes, whose moderators may not look in for days.
+// notifyOfRequests sends or withdraws the moderators' notice about join requests. Only tribes send it,
+// because their moderators may not visit for days.
 func notifyOfRequests(tx *entity.Tx, withdrawn bool) {
 	if conversation.Of(tx).Type != pb.Conversation_TRIBE {
 		return
@@ -117,24 +122,27 @@ func requireRoomForRequest(tx *entity.Tx) error {
 		return err
 	}
 	if len(own.ConversationIds) >= maxOwnRequests {
-		return entity.Errorf(entity.TooLarge, "you can have at most %d open requests to join; withdraw one", maxOwnRequests)
+		return errTooManyOwnJoinRequests.With(maxOwnRequests)
 	}
 	if open, all := countRequests(tx, maxRequests); open >= maxRequests || all > 2*maxRequests {
-		return entity.Errorf(entity.TooLarge, "%d people are waiting to join; ask again when the moderators have decided", maxRequests)
+		return errTooManyJoinRequests.With(maxRequests)
 	}
 	return nil
 }
 
 func withdrawRequest(tx *entity.Tx, _ *pb.WithdrawJoinRequestRequest) (*pb.WithdrawJoinRequestResponse, error) {
 	if !isOpen(tx, requestOf(tx, tx.Caller().User)) {
-		return nil, entity.Errorf(entity.NotFound, "you have no open request to join this conversation")
+		return nil, errOwnJoinRequestNotFound
 	}
 	endRequestsOf(tx, tx.Caller().User)
 	return &pb.WithdrawJoinRequestResponse{}, nil
 }
 
-// endRequestsOf deletes the requests of some people, and reports whether they had any. The moderators' notice goes with the last open one,
-// unless who has asked ends it: its ring counts until they look, so a stranger could silence them and leave nothing to look at.
+// endRequestsOf deletes the users' join requests, and reports whether there were any.
+//
+// Closing the last pending request withdraws the moderators' notice, unless the requester closed it. An
+// alert suppresses further alerts until the moderators read their notices, so a stranger could otherwise
+// silence them by requesting and withdrawing, leaving no notice to read.
 func endRequestsOf(tx *entity.Tx, users ...string) (had bool) {
 	for _, user := range users {
 		row := requestOf(tx, user)
@@ -189,7 +197,8 @@ func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoin
 	return resp, nil
 }
 
-// mayContact reports whether a moderator may be shown the words of somebody. A request must not be a way around a block, or to a minor.
+// mayContact reports whether a moderator may see the text of a user's join request. This prevents requests
+// from being used to bypass a block or to contact a minor.
 func mayContact(v *entity.View, from string, to *pb.Member) bool {
 	if to.UserId == "" {
 		return true
@@ -204,10 +213,10 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 	}
 	row := requestOf(tx, req.UserId)
 	if !isOpen(tx, row) {
-		return nil, entity.Errorf(entity.NotFound, "this person has no open request to join")
+		return nil, errJoinRequestNotFound
 	}
 	if req.Approve && closed(tx) {
-		return nil, entity.Errorf(entity.Denied, "nobody can join this %s any more", conversation.Noun(conversation.Of(tx)))
+		return nil, errClosedToNewMembers
 	}
 	if req.Approve {
 		return &pb.DecideJoinRequestResponse{}, admit(tx, joinMethod{pb.Admission_APPROVED, row.Link}, req.UserId)
@@ -220,7 +229,7 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 	return &pb.DecideJoinRequestResponse{}, nil
 }
 
-// endRequests ends requests if nobody is left who could decide.
+// endRequests deletes a batch of join requests if the conversation can no longer be joined.
 func endRequests(tx *entity.Tx, req *pb.EndJoinRequestsRequest) (*pb.EndJoinRequestsResponse, error) {
 	if !closed(tx) {
 		return &pb.EndJoinRequestsResponse{}, nil
@@ -237,7 +246,8 @@ func endRequests(tx *entity.Tx, req *pb.EndJoinRequestsRequest) (*pb.EndJoinRequ
 	return &pb.EndJoinRequestsResponse{}, nil
 }
 
-// noteRequest runs on the person who has asked. The trace outlives the request, because a ban or the admin log may name them.
+// noteRequest updates the requester's own record of a join request. The data location is kept after the
+// request closes, because a ban or an admin log entry may still refer to the user.
 func noteRequest(tx *entity.Tx, req *pb.NoteJoinRequestRequest) (*pb.NoteJoinRequestResponse, error) {
 	key := pb.OwnJoinRequestKey{Conversation: req.ConversationId}
 	switch {

@@ -11,16 +11,16 @@ import (
 	"kith/actors/pb"
 )
 
-// A link ignores blocks and names nobody: it belongs to the conversation, and a link that failed for one person would
-// tell them who has blocked them.
+// Invite links ignore blocks and do not identify their creator. A link that failed for only one user would
+// reveal that its creator had blocked them.
 
 const (
-	// maxLinks bounds the links of a conversation: all are read when rights change. Those without APPROVE
-	// can have maxOwnLinks each, and must leave linksKeptFree to the moderators.
+	// maxLinks limits a conversation's links, which are all scanned when rights change. Members without
+	// APPROVE can have maxOwnLinks each, and the last linksKeptFree slots are reserved for moderators.
 	maxLinks      = 200
 	maxOwnLinks   = 5
 	linksKeptFree = 50
-	// maxLinkNameChars and maxLinkUses are as in Telegram.
+	// maxLinkNameChars and maxLinkUses match Telegram's limits.
 	maxLinkNameChars = 32
 	maxLinkUses      = 99_999
 	// secretBytes is the length of the secret in a token: 120 bits.
@@ -34,15 +34,15 @@ func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInvit
 	if err != nil {
 		return nil, err
 	}
-	switch err := validateLine(req.Name, "the name of a link", maxLinkNameChars); {
+	switch err := validateLine(req.Name, "name", maxLinkNameChars); {
 	case err != nil:
 		return nil, err
 	case ended(tx, req.Until) || req.Until > tx.Now().Add(maxSanction).UnixMilli():
-		return nil, entity.Errorf(entity.Invalid, "a link expires within the next %s, or never", conversation.FormatDuration(maxSanction))
+		return nil, errInvalidInviteLinkExpiry.With(int(maxSanction.Hours() / 24))
 	case req.MaxUses > maxLinkUses:
-		return nil, entity.Errorf(entity.TooLarge, "a link can be limited to at most %d people", maxLinkUses)
+		return nil, errInviteLinkLimitTooHigh.With(maxLinkUses)
 	case req.MaxUses != 0 && req.NeedsApproval:
-		return nil, entity.Errorf(entity.Invalid, "a link that needs approval has no max_uses: moderators decide how many come")
+		return nil, entity.ErrFieldInvalid.With("max_uses", "cannot be combined with needs_approval")
 	}
 	if err := requireRoomForLink(tx, me); err != nil {
 		return nil, err
@@ -66,11 +66,11 @@ func requireRoomForLink(tx *entity.Tx, me *pb.Member) error {
 	}
 	if !conversation.Can(tx, me, pb.Right_APPROVE) {
 		if most -= linksKeptFree; own >= maxOwnLinks {
-			return entity.Errorf(entity.TooLarge, "you can have at most %d links here; revoke one", maxOwnLinks)
+			return errTooManyOwnInviteLinks.With(maxOwnLinks)
 		}
 	}
 	if all >= most {
-		return entity.Errorf(entity.TooLarge, "this %s has too many links; some must be revoked first", conversation.Noun(conversation.Of(tx)))
+		return errTooManyInviteLinks
 	}
 	return nil
 }
@@ -86,14 +86,16 @@ func linkItem(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink, withTok
 	return item
 }
 
-// tokenOf includes the time, because a restored store gives out the same ids again.
+// tokenOf derives a link's token. The hash includes the creation time, because link IDs can be reused
+// after a backup is restored.
 func tokenOf(v entity.Viewer, key pb.InviteLinkKey, row *pb.InviteLink) string {
 	id := strconv.FormatUint(uint64(key.Id), 10)
 	secret := v.KeyedHash("link", v.Self().String(), id, strconv.FormatInt(row.At, 10))
 	return id + "-" + base64.RawURLEncoding.EncodeToString(secret[:secretBytes])
 }
 
-// findLink returns the link with a token, or nil if there is none that lets anybody in.
+// findLink returns the link for token and its ID, or nil if the token is invalid or the link is no longer
+// usable.
 func findLink(v entity.Viewer, token string) (uint32, *pb.InviteLink) {
 	digits, _, _ := strings.Cut(token, "-")
 	id, err := strconv.ParseUint(digits, 10, 32)
@@ -105,14 +107,16 @@ func findLink(v entity.Viewer, token string) (uint32, *pb.InviteLink) {
 	if !ok || subtle.ConstantTimeCompare([]byte(token), []byte(tokenOf(v, key, row))) != 1 || ended(v, row.Until) || row.MaxUses != 0 && row.Uses >= row.MaxUses {
 		return 0, nil
 	}
-	// A tribe above can take the right without a Step here, and other features can let people go.
+	// Recheck the creator: the parent tribe can remove their right, and other features can remove members,
+	// without calling reviewLinks.
 	if maker, _ := conversation.Member(v, conversation.Name(v, row.By)); !conversation.Can(v, maker, pb.Right_INVITE) || maker.JoinedAt > row.At {
 		return 0, nil
 	}
 	return key.Id, row
 }
 
-// useLink counts somebody who has joined with a link. Whoever leaves and comes back cannot use it up.
+// useLink increments a link's use count. Rejoining with the same link does not count, so one user cannot
+// exhaust it.
 func useLink(tx *entity.Tx, id uint32, user string) {
 	key := pb.InviteLinkKey{Id: id}
 	if m, _ := conversation.Member(tx, user); m.Link != id && links.Has(tx, key) {
@@ -154,14 +158,15 @@ func revokeLink(tx *entity.Tx, req *pb.RevokeInviteLinkRequest) (*pb.RevokeInvit
 	key := pb.InviteLinkKey{Id: req.LinkId}
 	row, ok := links.Get(tx, key)
 	if !ok || row.By != me.Number && !conversation.Can(tx, me, pb.Right_APPROVE) {
-		return nil, entity.Errorf(entity.NotFound, "there is no link %d that you can revoke", req.LinkId)
+		return nil, errInviteLinkNotFound
 	}
 	links.Delete(tx, key)
 	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LINK_REVOKED, UserId: conversation.Name(tx, row.By), Name: row.Name})
 	return &pb.RevokeInviteLinkResponse{}, nil
 }
 
-// reviewLinks deletes the links whose makers may not invite any more, so that they do not work again when the right comes back.
+// reviewLinks deletes links whose creators have lost the INVITE right, so that restoring the right does
+// not revive them.
 func reviewLinks(tx *entity.Tx) {
 	for key, row := range links.Scan(tx, nil) {
 		if maker, _ := conversation.Member(tx, conversation.Name(tx, row.By)); !conversation.LocalRights(tx, maker).Has(pb.Right_INVITE) {
@@ -170,7 +175,8 @@ func reviewLinks(tx *entity.Tx) {
 	}
 }
 
-// onGroupChanged runs when the permissions may have changed, also by Tribes.Change.
+// onGroupChanged rechecks links and invitations after a possible permission change. It is a hook so that
+// it also covers Tribes.Change.
 func onGroupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	reviewInviters(tx)
 	return nil

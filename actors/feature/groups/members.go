@@ -9,8 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-// members returns a page of members in the order of their user numbers, because this order
-// never changes.
+// members returns a page of members, sorted by user number to keep cursors stable.
 func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersResponse, error) {
 	_, me, err := require(v)
 	if err != nil {
@@ -34,9 +33,8 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	return resp, nil
 }
 
-// listed yields the numbers of the users whom the caller may list, beginning after a number.
-// The admins of a channel can list only its first subscribers, so that nobody can copy the
-// whole list.
+// listed yields the user numbers of the members that the caller may list, starting after the given number.
+// Channel admins can list only the first subscribers_shown subscribers, to prevent scraping.
 func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		switch {
@@ -64,15 +62,13 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 	}
 }
 
-// setRole changes the role of a member. Only the owner can do this, but an admin can step down. If the owner makes another
-// member the owner, they become an admin, or a member if there is no room for another admin.
 func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error) {
 	info, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
 	stepsDown := req.UserId == me.UserId && me.Role == pb.Role_ADMIN && req.Role == pb.Role_MEMBER
-	if err := conversation.RequireOwner(me, "change the roles of members"); err != nil && !stepsDown {
+	if err := conversation.RequireOwner(me, "promote or demote members"); err != nil && !stepsDown {
 		return nil, err
 	}
 	them, err := find(tx, req.UserId)
@@ -80,13 +76,13 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	case err != nil:
 		return nil, err
 	case req.Role == pb.Role_ROLE_UNSPECIFIED || pb.Role_name[int32(req.Role)] == "":
-		return nil, entity.Errorf(entity.Invalid, "role must be MEMBER, ADMIN or OWNER")
+		return nil, entity.ErrFieldInvalid.With("role", "must be MEMBER, ADMIN or OWNER")
 	case them.Role == req.Role:
-		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetRoleResponse{}, nil
 	case req.UserId == me.UserId && !stepsDown:
-		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
+		return nil, errOwnerCannotStepDown
 	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
-		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
+		return nil, conversation.ErrRoleNotAssignable
 	}
 	mine := pb.Role_ADMIN
 	if them.Role < pb.Role_ADMIN {
@@ -101,21 +97,22 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 	if req.Role == pb.Role_OWNER {
 		appoint(tx, me.UserId, mine)
 	}
-	if conversation.HidesMembers(tx) { // The event names nobody: a former admin is a subscriber again.
+	if conversation.HidesMembers(tx) { // AdminsChanged has no user ID, because a demoted admin is hidden again.
 		tx.Emit(&pb.AdminsChanged{})
 	}
 	reviewInviters(tx)
 	return &pb.SetRoleResponse{}, nil
 }
 
-// showsRoles reports whether strangers can see who runs the conversation.
+// showsRoles reports whether strangers can see the conversation's owner and admins.
 func showsRoles(v entity.Viewer) bool {
 	return conversation.HidesMembers(v) || conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN
 }
 
-// mayPromote reports whether the caller may give somebody a higher role: never after their block. Whoever was only added
-// has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
-// So has, everywhere, whoever has blocked the person who added them: the caller may be a second account of that person.
+// mayPromote reports whether the caller may promote a member. It is always false if the member has blocked
+// the caller. In two cases, the member's privacy settings must also let the caller add them to groups:
+//   - Roles are public, and the member was added but has never participated.
+//   - The member has blocked the user who added them. The caller could be that user's second account.
 func mayPromote(tx *entity.Tx, them *pb.Member) bool {
 	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.IsActiveMember(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
 		return len(conversation.Addable(tx, []string{them.UserId}, nil)) > 0
@@ -133,28 +130,29 @@ func appoint(tx *entity.Tx, user string, role pb.Role) {
 
 func requireRoomForAdmin(tx *entity.Tx, info *pb.Conversation) error {
 	if most := maxAdmins.Of(tx); conversation.Admins.Count(tx, nil) >= most {
-		return entity.Errorf(entity.TooLarge, "a %s can have at most %d admins, including the owner", conversation.Noun(info), most)
+		return errTooManyAdmins.With(most)
 	}
 	return nil
 }
 
-// leave also removes the owner, because anybody can be made one without being asked.
+// leave removes the caller. Owners can leave too, because a member can be made the owner without their
+// consent.
 func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
 	if !transferOwnership(tx, me) {
-		return nil, entity.Errorf(entity.Denied, "make somebody else the owner before you leave, or dissolve the %s", conversation.Noun(conversation.Of(tx)))
+		return nil, errOwnerCannotLeave
 	}
 	conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	reviewInvitations(tx, me)
 	return &pb.LeaveResponse{}, nil
 }
 
-// exitEvent returns the last event that a person receives when they leave or are removed. In a
-// channel it names nobody. It must be an event and not a signal: a signal may be lost, and it
-// has no seq that could mark the end of what the person may read.
+// exitEvent returns the last event for a departing member: said, or the anonymous SubscriberLeft in a
+// channel. A signal would not work, because it can be lost and has no seq to mark the end of the member's
+// readable history.
 func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
 	if conversation.HidesMembers(tx) {
 		return &pb.SubscriberLeft{}
@@ -162,14 +160,12 @@ func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
 	return said
 }
 
-// dissolve ends the group for everybody at the seq of its event. The rows of the members are
-// then updated page by page, between other calls.
 func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error) {
 	info, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireOwner(me, "dissolve the "+conversation.Noun(info)); err != nil {
+	if err := conversation.RequireOwner(me, "delete the "+conversation.Noun(info)); err != nil {
 		return nil, err
 	}
 	disband(tx)
@@ -177,7 +173,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error
 	return &pb.DissolveResponse{}, nil
 }
 
-// disband ends a group at once, and lets its members go page by page.
+// disband dissolves the conversation immediately, and updates the member rows in batches afterward.
 func disband(tx *entity.Tx) {
 	conversation.Dissolve(tx, &pb.GroupDissolved{})
 	tx.Continue(&pb.DissolvePageRequest{})
@@ -190,14 +186,10 @@ func dissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) (*pb.DissolvePageR
 	return &pb.DissolvePageResponse{}, nil
 }
 
-// find returns a current member.
+// find returns a user's membership, or an error if they are not a current member.
 func find(tx *entity.Tx, user string) (*pb.Member, error) {
 	if them, ok := conversation.Member(tx, user); ok {
 		return them, nil
 	}
-	return nil, errNoSuchMember(tx)
-}
-
-func errNoSuchMember(tx *entity.Tx) error {
-	return entity.Errorf(entity.NotFound, "this person is not a member of this %s", conversation.Noun(conversation.Of(tx)))
+	return nil, errGroupMemberNotFound
 }

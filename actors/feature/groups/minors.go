@@ -9,8 +9,8 @@ import (
 	"kith/actors/user"
 )
 
-// onAgeChanged names those who have invited the user. Whom the user has invited, and who has added whom, is known
-// to the conversations.
+// onAgeChanged rechecks the user's inviters after an age correction. It then starts a review of the user's
+// conversations, which store who added or invited whom.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rechecked {
 		return nil
@@ -24,7 +24,8 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	return nil
 }
 
-// reviewJoined includes what the user has left, because they may come back.
+// reviewJoined sends ReviewAdded to a batch of the user's conversations. It includes conversations they
+// have left, because they may rejoin.
 func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
@@ -44,8 +45,9 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 	return &pb.ReviewJoinedResponse{}, nil
 }
 
-// reviewAdded names who has added a minor, or some of those whom an adult has added or invited.
-// Whoever has taken part has chosen to stay.
+// reviewAdded triggers age rechecks for one conversation. For a minor, it rechecks the user who added
+// them. For an adult, it rechecks a batch of the users they added or invited. Members who have
+// participated are skipped, because they chose to stay.
 func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	subject, here := conversation.Member(tx, req.UserId)
@@ -77,7 +79,8 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 	return &pb.ReviewAddedResponse{}, nil
 }
 
-// beforeRecheck ends the user's invitations from some people, and takes back that these have added them.
+// beforeRecheck deletes the invitations from users who fail the age recheck, and removes this user from
+// the conversations that those users added them to.
 func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	unfit := user.FailingRecheck(tx, req, pb.PrivacyAction_INVITE)
 	if len(unfit) > 0 {
@@ -107,8 +110,8 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 	return &pb.UndoAddingResponse{}, nil
 }
 
-// removeMinor looks to the others as if the minor had left. If they were made the owner and there is no heir,
-// the conversation is dissolved.
+// removeMinor removes a minor who has never participated, as if they had left. If they are the owner and
+// there is no successor, the conversation is dissolved.
 func removeMinor(tx *entity.Tx, req *pb.RemoveMinorRequest) (*pb.RemoveMinorResponse, error) {
 	minor, here := conversation.Member(tx, req.UserId)
 	if !here || conversation.IsActiveMember(tx, req.UserId) {

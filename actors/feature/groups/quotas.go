@@ -9,21 +9,23 @@ import (
 	"kith/actors/user"
 )
 
-// A block does not end what is written in groups. So one person can add another to only a few each
-// day, and the other's entity knows which these are. An invitation has a text, so these have a daily quota, too.
+// Blocking a user does not hide their group messages, so groups can be used for harassment. Adding a user
+// to groups therefore has a daily quota, and the user's entity records who added them where. Invitations
+// also show text to the recipient, so they have their own quota.
 
 var maxAdded = policy.NewInt("max_added_per_day", 10, policy.Setting[int]{Unit: "groups", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
-	About:    "bounds the groups and channels to which one person can add another in a day; further ones are invitations. All who are neither their friends nor their contacts can together add them to twice as many. 10: enough for a first day at work."})
+	About:    "limits the number of groups and channels that one user can add another to per day. Beyond it, invitations are sent instead. Everyone outside a user's friends and contacts also shares a combined limit of twice this number."})
 
 var maxInvited = policy.NewInt("max_invitations_per_day", 200, policy.Setting[int]{Unit: "invitations", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
-	About:    "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
+	About:    "limits the number of invitations that a user can send per day. Users who are added directly do not count. The call that crosses the limit still succeeds."})
 
-// strangerQuotaFactor is how many people's daily quotas all those have together whom the user has not chosen.
+// strangerQuotaFactor times max_added_per_day is the daily quota shared by everyone except the user's
+// friends and contacts.
 const strangerQuotaFactor = 2
 
-// maxRemembered bounds the conversations in the row of one adder, so that it stays below 5 KB.
+// maxRemembered limits the conversation IDs in an Adder row, to keep it under 5 KB.
 const maxRemembered = 500
 
 var (
@@ -31,7 +33,8 @@ var (
 	dailyQuotas = entity.OneRow[pb.GroupAddQuota]()
 )
 
-// addsTooOften reports whether the caller has used up their daily quota. An app adds people where it likes.
+// addsTooOften reports whether the caller has exhausted a daily quota for adding this user. Server keys
+// are exempt.
 func addsTooOften(v *entity.View) bool {
 	row, _ := adders.Get(v, pb.AdderKey{User: v.Caller().Number})
 	all, _ := dailyQuotas.Get(v)
@@ -45,7 +48,7 @@ func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 		return nil
 	}
 	if ownRequests.Has(tx, pb.OwnJoinRequestKey{Conversation: said.ConversationId}) {
-		return nil // They have asked for it.
+		return nil // The user requested to join.
 	}
 	key := pb.AdderKey{User: by.Number}
 	row := adders.Edit(tx, key)
@@ -60,12 +63,12 @@ func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	return nil
 }
 
-// spend runs on the conversation. It takes invitations from the caller's daily quota.
+// spend charges n invitations to the caller's daily quota. It runs on the conversation.
 func spend(tx *entity.Tx, n int) error {
 	if ok, err := user.SpendQuota(tx, "invitations", user.DailyQuota(maxInvited.Of(tx)), n); ok || err != nil {
 		return err
 	}
-	return entity.Errorf(entity.TooLarge, "you have invited many people who do not know you; try again tomorrow")
+	return errDailyInvitationLimitReached
 }
 
 func addedBy(v *entity.View, req *pb.AddedByRequest) (*pb.AddedByResponse, error) {

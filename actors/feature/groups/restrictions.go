@@ -8,8 +8,9 @@ import (
 	"kith/actors/pb"
 )
 
-// A sanction is a restriction or a ban. One timer for each person ends both. Like Telegram, we take a time that is very
-// near or very far as for ever, so that a client with a wrong clock does not lift by mistake what it wanted to impose.
+// A sanction is a restriction or a ban; one timer per user expires both. As in Telegram, a duration
+// outside this range means permanent, so that a client with a wrong clock cannot create a sanction that
+// expires immediately.
 const (
 	minSanction = 30 * time.Second
 	maxSanction = 366 * 24 * time.Hour
@@ -20,13 +21,13 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	if err != nil {
 		return nil, err
 	}
-	them, _ := conversation.Member(tx, req.UserId) // Also a former one, or people would leave just in time.
+	them, _ := conversation.Member(tx, req.UserId) // Includes former members, so leaving cannot evade a restriction.
 	denies, err := conversation.ValidRights(req.Denies)
 	switch {
 	case them == nil:
-		return nil, errNoSuchMember(tx)
+		return nil, errGroupMemberNotFound
 	case !conversation.Outranks(tx, me, them):
-		return nil, errOutranked(me, them, "restrict")
+		return nil, errOutranked(me, them)
 	case err != nil:
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	return &pb.RestrictMemberResponse{}, nil
 }
 
-// endOfSanction returns when a sanction ends for which a client has named a time; 0: never.
+// endOfSanction returns until if it is within the allowed range, and 0 (permanent) otherwise.
 func endOfSanction(tx *entity.Tx, until int64) int64 {
 	if until < tx.Now().Add(minSanction).UnixMilli() || until > tx.Now().Add(maxSanction).UnixMilli() {
 		return 0
@@ -61,7 +62,8 @@ func endOfSanction(tx *entity.Tx, until int64) int64 {
 	return until
 }
 
-// scheduleSanctionEnd sets the timer of a person to the end of their first sanction, or cancels it.
+// scheduleSanctionEnd sets a user's timer to their earliest sanction expiry, or cancels it if there is
+// none.
 func scheduleSanctionEnd(tx *entity.Tx, key pb.BanKey) {
 	ban, _ := conversation.Bans.Get(tx, key)
 	m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
@@ -76,7 +78,8 @@ func scheduleSanctionEnd(tx *entity.Tx, key pb.BanKey) {
 	}
 }
 
-// sanctionEnds may run early.
+// sanctionEnds lifts a user's expired sanctions. It rechecks the expiry times, because timers can fire
+// early.
 func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsResponse, error) {
 	key := pb.BanKey{User: req.User}
 	if ban, _ := conversation.Bans.Get(tx, key); ended(tx, ban.GetUntil()) {
@@ -93,10 +96,10 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 	return &pb.SanctionEndsResponse{}, nil
 }
 
-// ended reports whether a time in Unix milliseconds has come. 0 is never.
+// ended reports whether the deadline until, in Unix milliseconds, has passed. Zero means no deadline.
 func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.Now().UnixMilli() }
 
-// onMessageSent and onMessageEdited enforce all content rights, whichever feature sends it.
+// onMessageSent enforces content rights. It is a hook so that it covers messages from every feature.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	return conversation.RequireContent(tx, message.Content)
 }

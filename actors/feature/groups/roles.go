@@ -12,15 +12,16 @@ import (
 	"kith/actors/pb"
 )
 
-// Custom roles are in the row of the conversation, and members have their ids. So a change of a role writes one row, however many
-// have it. The id of a deleted role stays with its members and means nothing: ids are never used again.
+// Custom roles are stored in the conversation's row, and members refer to them by ID, so changing a role
+// writes only one row. Members may still refer to a deleted role, which is harmless because IDs are never
+// reused.
 
 const (
-	// maxRoles bounds the custom roles of a conversation, so that its row stays below 10 KB.
+	// maxRoles limits a conversation's custom roles, to keep its row under 10 KB.
 	maxRoles = 50
-	// maxModerators bounds the members who have a moderating right through a role: each is read when a role changes.
+	// maxModerators limits the members with a moderator role, whose rows are all read when a role changes.
 	maxModerators = 100
-	// maxRoleNameChars bounds the name of a role, and maxTitleChars the title of a member, as in Telegram.
+	// Length limits for role names and member titles. The title limit matches Telegram's.
 	maxRoleNameChars = 32
 	maxTitleChars    = 16
 )
@@ -36,7 +37,7 @@ func createRole(tx *entity.Tx, req *pb.CreateCustomRoleRequest) (*pb.CreateCusto
 		return nil, err
 	}
 	if len(info.Roles) >= maxRoles || role.Id == 0 {
-		return nil, entity.Errorf(entity.TooLarge, "a %s can have at most %d roles", conversation.Noun(info), maxRoles)
+		return nil, errTooManyRoles.With(maxRoles)
 	}
 	info.LastRole, info.Roles = role.Id, append(info.Roles, role)
 	putRoles(tx, info, pb.AdminLogEntry_ROLE_CREATED, role)
@@ -52,10 +53,10 @@ func changeRole(tx *entity.Tx, req *pb.ChangeCustomRoleRequest) (*pb.ChangeCusto
 	switch err := acceptRole(tx, me, role); {
 	case err != nil:
 		return nil, err
-	case old.Given && moderates(role) && !moderates(old): // Nobody could list these moderators, and there could be thousands.
-		return nil, entity.Errorf(entity.Denied, "people already have this role: create a new one for moderators, and give it to each of them")
+	case old.Given && moderates(role) && !moderates(old): // Its holders are not indexed, and could exceed maxModerators.
+		return nil, errRoleAlreadyAssigned
 	case role.Name == old.Name && slices.Equal(role.Allows, old.Allows) && slices.Equal(role.Denies, old.Denies):
-		return &pb.ChangeCustomRoleResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ChangeCustomRoleResponse{}, nil
 	}
 	info := conversation.Info.Edit(tx)
 	info.Roles[indexOfRole(info, role.Id)] = role
@@ -75,8 +76,8 @@ func deleteRole(tx *entity.Tx, req *pb.DeleteCustomRoleRequest) (*pb.DeleteCusto
 	return &pb.DeleteCustomRoleResponse{}, nil
 }
 
-// requireOverRole returns the caller's row and a role, if they may change it. That acts on all who have it, so they must
-// outrank each of them, and so cannot have it themselves.
+// requireOverRole returns the caller's membership and a role, or an error if the caller may not modify the
+// role. Except for the owner, the caller must outrank every holder of the role, and so cannot hold it.
 func requireOverRole(tx *entity.Tx, id uint32) (*pb.Member, *pb.CustomRole, error) {
 	me, err := requireRight(tx, pb.Right_MANAGE_ROLES)
 	if err != nil {
@@ -87,22 +88,23 @@ func requireOverRole(tx *entity.Tx, id uint32) (*pb.Member, *pb.CustomRole, erro
 		return me, role, err
 	}
 	if conversation.HasRole(me, id) {
-		return nil, nil, entity.Errorf(entity.Denied, "you cannot change or delete a role that you have")
+		return nil, nil, errCannotChangeOwnRole
 	}
 	for m := range conversation.Moderators(tx) {
 		if conversation.HasRole(m, id) && !conversation.Outranks(tx, me, m) {
-			return nil, nil, entity.Errorf(entity.Denied, "somebody whom you do not outrank has this role")
+			return nil, nil, errRoleHolderNotOutranked
 		}
 	}
 	return me, role, nil
 }
 
-// findRole returns a role, if the member has all the rights that it is about: to lift a denial is to give a right.
+// findRole returns a role. It also returns an error if me lacks a right that the role allows or denies,
+// because lifting a denial is equivalent to granting the right.
 func findRole(tx *entity.Tx, me *pb.Member, id uint32) (*pb.CustomRole, error) {
 	info := conversation.Of(tx)
 	i := indexOfRole(info, id)
 	if i < 0 {
-		return nil, entity.Errorf(entity.NotFound, "there is no role %d", id)
+		return nil, errRoleNotFound.With(id)
 	}
 	role := info.Roles[i]
 	return role, conversation.RequireGrantable(tx, me, conversation.NewRights(role.Allows...)|conversation.NewRights(role.Denies...))
@@ -116,31 +118,31 @@ func moderates(role *pb.CustomRole) bool {
 	return conversation.NewRights(role.Allows...)&conversation.ModeratorRights != 0
 }
 
-// acceptRole checks a new or changed role, and sorts its lists.
+// acceptRole validates a new or changed role, and normalizes its name and lists in place.
 func acceptRole(tx *entity.Tx, me *pb.Member, role *pb.CustomRole) error {
 	allows, badAllows := conversation.ValidRights(role.Allows)
 	denies, badDenies := conversation.ValidRights(role.Denies)
 	role.Name, role.Allows, role.Denies = strings.TrimSpace(role.Name), allows.List(), denies.List()
 	namesake := func(r *pb.CustomRole) bool { return r.Id != role.Id && strings.EqualFold(r.Name, role.Name) }
-	switch err := cmp.Or(badAllows, badDenies, validateLine(role.Name, "the name of a role", maxRoleNameChars)); {
+	switch err := cmp.Or(badAllows, badDenies, validateLine(role.Name, "name", maxRoleNameChars)); {
 	case err != nil:
 		return err
 	case role.Name == "":
-		return entity.Errorf(entity.Invalid, "a role needs a name")
+		return errRoleNameRequired
 	case allows&denies != 0:
-		return entity.Errorf(entity.Invalid, "a role cannot both allow and deny %s", (allows & denies).List()[0])
+		return errConflictingRoleRights.With((allows & denies).List()[0])
 	case slices.ContainsFunc(conversation.Of(tx).Roles, namesake):
-		return entity.Errorf(entity.Conflict, "another role has this name")
+		return errRoleNameTaken
 	}
 	return conversation.RequireGrantable(tx, me, allows|denies)
 }
 
-func validateLine(text, what string, most int) error {
+func validateLine(text, field string, most int) error {
 	switch {
 	case utf8.RuneCountInString(text) > most:
-		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", what, most)
+		return entity.ErrFieldTooLong.With(field, most)
 	case strings.ContainsFunc(text, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) }):
-		return entity.Errorf(entity.Invalid, "%s must not contain control characters", what)
+		return entity.ErrFieldInvalid.With(field, "must not contain control characters")
 	}
 	return nil
 }
@@ -154,8 +156,8 @@ func putRoles(tx *entity.Tx, info *pb.Conversation, what pb.AdminLogEntry_What, 
 
 func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResponse, error) {
 	me, here := conversation.Member(tx, tx.Caller().User)
-	// Everybody can give up roles of their own: nobody was asked before they got them. What these deny still holds, as after leaving,
-	// except for the owner.
+	// Members can always remove their own roles, because roles are assigned without consent. Except for
+	// the owner, the denied rights stay denied.
 	resigns := here && req.UserId == me.UserId && me.Role != pb.Role_OWNER && len(req.Give) == 0
 	if !resigns {
 		var err error
@@ -168,9 +170,9 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	case err != nil:
 		return nil, err
 	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns:
-		return nil, errOutranked(me, them, "change the roles of")
+		return nil, errOutranked(me, them)
 	case len(req.Give)+len(req.Take) > maxRoles:
-		return nil, entity.Errorf(entity.TooLarge, "at most %d roles can be given and taken at a time", maxRoles)
+		return nil, entity.ErrTooManyItems.With("give + take", maxRoles)
 	}
 	info, now := conversation.Info.Edit(tx), them.CloneVT()
 	changed, raised, err := assign(tx, info, me, now, req, resigns)
@@ -179,10 +181,11 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 		return nil, err
 	case !changed:
 		return &pb.AssignRolesResponse{}, nil
+	// Using the new rights would reveal a hidden subscriber.
 	case raised && !conversation.SeesMembers(tx, them):
-		return nil, entity.Errorf(entity.Denied, "what a subscriber did would show them: make them an admin before you allow them more")
+		return nil, errSubscriberRoleDenied
 	case raised && them.Number != me.Number && !mayPromote(tx, them):
-		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
+		return nil, conversation.ErrRoleNotAssignable
 	}
 	if err := updateModerators(tx, info, now); err != nil {
 		return nil, err
@@ -196,8 +199,9 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	return &pb.AssignRolesResponse{}, nil
 }
 
-// assign changes copies of two rows. raised says whether the member has got a role that allows something. One that only denies
-// is shown to nobody else, and needs no care: a block must not protect from it.
+// assign applies req to info and them, which must be copies. raised reports whether the member gained a
+// role that allows a right. Deny-only roles do not count: other members cannot see them, and blocking a
+// moderator must not prevent them.
 func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.AssignRolesRequest, resigns bool) (changed, raised bool, err error) {
 	for i, id := range slices.Concat(req.Give, req.Take) {
 		role, err := findRole(tx, me, id)
@@ -206,7 +210,7 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 		case err != nil && (role == nil || !resigns):
 			return false, false, err
 		case give && slices.Contains(req.Take, id):
-			return false, false, entity.Errorf(entity.Invalid, "role %d cannot be both given and taken", id)
+			return false, false, entity.ErrFieldInvalid.With("take", "must not contain a role that is also in give")
 		case give && slices.Contains(them.Roles, id), !give && !conversation.HasRole(them, id), resigns && !slices.Contains(them.Roles, id):
 			continue
 		}
@@ -223,7 +227,7 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 	return changed, raised, nil
 }
 
-// updateModerators adds a member to the moderators, if they are one now. It drops those who are none any more.
+// updateModerators adds m to info.Moderators if m has a moderator role, pruning stale entries first.
 func updateModerators(tx *entity.Tx, info *pb.Conversation, m *pb.Member) error {
 	if !hasModeratingRole(info, m) || slices.Contains(info.Moderators, m.Number) {
 		return nil
@@ -233,7 +237,7 @@ func updateModerators(tx *entity.Tx, info *pb.Conversation, m *pb.Member) error 
 		return !hasModeratingRole(info, other)
 	})
 	if len(info.Moderators) >= maxModerators {
-		return entity.Errorf(entity.TooLarge, "at most %d members can have a role that moderates", maxModerators)
+		return errTooManyModerators.With(maxModerators)
 	}
 	info.Moderators = append(info.Moderators, m.Number)
 	return nil
@@ -243,7 +247,7 @@ func hasModeratingRole(info *pb.Conversation, m *pb.Member) bool {
 	return slices.ContainsFunc(info.Roles, func(r *pb.CustomRole) bool { return moderates(r) && slices.Contains(m.GetRoles(), r.Id) })
 }
 
-// existing returns those of some ids whose roles were not deleted, in ascending order.
+// existing returns ids without the deleted roles, in ascending order.
 func existing(info *pb.Conversation, ids []uint32) (rest []uint32) {
 	for _, role := range info.Roles {
 		if slices.Contains(ids, role.Id) {
@@ -253,25 +257,25 @@ func existing(info *pb.Conversation, ids []uint32) (rest []uint32) {
 	return rest
 }
 
-// errOutranked is the error for somebody who does not outrank another. act completes "only the owner can … an admin".
-func errOutranked(me, them *pb.Member, act string) error {
+// errOutranked returns the error for an action on a member whom the caller does not outrank.
+func errOutranked(me, them *pb.Member) error {
 	switch {
 	case me.Number == them.Number:
-		return entity.Errorf(entity.Denied, "you cannot do this to yourself")
+		return errCannotModerateSelf
 	case them.Role == pb.Role_OWNER:
-		return entity.Errorf(entity.Denied, "nobody can %s the owner", act)
+		return errCannotModerateOwner
 	case them.Role == pb.Role_ADMIN:
-		return entity.Errorf(entity.Denied, "only the owner can %s an admin", act)
+		return errCannotModerateAdmin
 	}
-	return entity.Errorf(entity.Denied, "only admins can %s a moderator", act)
+	return errCannotModerateModerator
 }
 
-// check reports roles that could be confused, and moderators whom nobody would find.
+// check verifies that role IDs are unique and that every moderator is listed in Conversation.Moderators.
 func check(v *entity.View, report func(sentence string)) {
 	info, last := conversation.Of(v), uint32(0)
 	for _, role := range info.GetRoles() {
 		if role.Id <= last || role.Id > info.LastRole {
-			report("the ids of its roles are not rising, or will be used again")
+			report("role IDs are out of order or greater than last_role")
 		}
 		last = role.Id
 	}
@@ -280,7 +284,7 @@ func check(v *entity.View, report func(sentence string)) {
 	}
 	for _, m := range conversation.Members.Scan(v, nil) {
 		if hasModeratingRole(info, m) && !slices.Contains(info.Moderators, m.Number) {
-			report("somebody has a role that moderates, and is not among its moderators")
+			report("a member with a moderator role is missing from the moderator list")
 		}
 	}
 }

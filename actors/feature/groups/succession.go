@@ -10,14 +10,15 @@ import (
 	"kith/actors/pb"
 )
 
-// maxSuccessorsScanned is the number of current and former members among whom an heir is looked for, and then that of current ones.
+// maxSuccessorsScanned limits each of the two scans for a new owner: first current and former members in
+// join order, then current members only.
 const maxSuccessorsScanned = 500
 
-// maxSuccessorsAsked is the number of possible heirs who are asked whether they have blocked the owner.
+// maxSuccessorsAsked limits the candidates that are checked for a block of the departing owner.
 const maxSuccessorsAsked = 20
 
-// beforeForgetPerson lets an erased person leave. If they were the owner and there is no heir, the conversation
-// is dissolved.
+// beforeForgetPerson removes an erased user from the conversation. If they are the owner and there is no
+// successor, the conversation is dissolved.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
 	if conversation.IsManaged(info) {
@@ -30,7 +31,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	reviewInvitations(tx, erased)
 	goesOn := transferOwnership(tx, erased)
 	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
-		// Posts may have no author, and nobody is left who could revoke them.
+		// Delete all posts: unsigned posts cannot be attributed to the user, and no admin remains to
+		// delete them.
 		conversation.ClearAdminLog(tx)
 		tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	}
@@ -42,8 +44,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// transferOwnership appoints the next owner if the member who leaves is the owner. It returns false if members
-// would be left without one.
+// transferOwnership appoints a successor if the departing member is the owner. It returns false if the
+// remaining members would have no owner.
 func transferOwnership(tx *entity.Tx, leaving *pb.Member) bool {
 	if leaving.Role != pb.Role_OWNER || conversation.Of(tx).Members == 1 {
 		return true
@@ -59,9 +61,9 @@ func transferOwnership(tx *entity.Tx, leaving *pb.Member) bool {
 	return true
 }
 
-// successorOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
-// where strangers would see them. Nobody inherits who has blocked the owner, nor, unless they are an admin,
-// who has blocked the person that added them.
+// successorOf returns the user ID of the next owner, or "" if no member qualifies. Members who were added
+// and never participated are chosen last, and never where roles are public. It skips members who have
+// blocked the owner, and non-admins who have blocked the user who added them.
 func successorOf(tx *entity.Tx, owner *pb.Member) string {
 	var active, silent []string
 	for user := range successors(tx) {
@@ -87,8 +89,8 @@ func successorOf(tx *entity.Tx, owner *pb.Member) string {
 	return ""
 }
 
-// successors yields the admins, beginning with the one who has been there for the longest time. In a group, the
-// first members who are still there follow, and then some others.
+// successors yields the candidates for ownership, starting with the admins in join order. Except in
+// channels, it continues with the earliest members, then a batch of other members.
 func successors(tx *entity.Tx) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		var admins []*pb.Member

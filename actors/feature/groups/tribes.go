@@ -6,8 +6,8 @@ import (
 	"kith/actors/pb"
 )
 
-// evict looks to the others as if the member had left. If they are the owner and there is no heir,
-// the conversation is dissolved.
+// evict removes a member as if they had left. If they are the owner and there is no successor, the
+// conversation is dissolved.
 func evict(tx *entity.Tx, req *pb.EvictRequest) (*pb.EvictResponse, error) {
 	row, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known {
@@ -39,13 +39,14 @@ func disbandForTribe(tx *entity.Tx, _ *pb.DisbandRequest) (*pb.DisbandResponse, 
 	return &pb.DisbandResponse{}, nil
 }
 
-// outsideTribe reports whether this is a group of a tribe that the caller is not in. It only hides the group from them:
-// the tribe has the last word when they enter.
+// outsideTribe reports whether this group belongs to a tribe that the caller is not a member of. It is
+// used only to hide the group; the tribe makes the authoritative check when a user joins.
 func outsideTribe(v entity.Viewer) bool {
 	return conversation.Of(v).ParentId != 0 && conversation.ParentTribeStatus(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
 }
 
-// admittedBy returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.
+// admittedBy returns the number of the member who invited, added or approved a user, or 0 for an open
+// join. Tribes record it.
 func admittedBy(tx *entity.Tx, w joinMethod) uint32 {
 	switch w.how {
 	case pb.Admission_INVITATION:

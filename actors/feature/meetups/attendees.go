@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// checkInWindow is how long before a date people can be checked in.
+	// checkInWindow is how long before a date's start check-in opens.
 	checkInWindow = 12 * time.Hour
-	// codeChars follow the number of the ticket in a code. 20 bits are enough, because only the organiser can try one.
+	// codeChars is the number of secret characters after the ticket number in a check-in code. 20 bits are
+	// enough, because only the organizer can submit codes.
 	codeChars = 4
 )
 
-// codeAlphabet is Crockford's: it has no letters that look like digits.
+// codeAlphabet is Crockford's Base32 alphabet, which omits letters that look like digits.
 const codeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttendeesResponse, error) {
@@ -38,7 +39,7 @@ func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttend
 	}
 	state, organises := cmp.Or(req.State, pb.Attendance_GOING), me.Number == g.Organiser
 	if !organises && state != pb.Attendance_GOING && state != pb.Attendance_MAYBE {
-		return nil, entity.Errorf(entity.Denied, "only the organiser can see who waits or does not come")
+		return nil, errAttendeeListRestricted
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, entity.MaxPeople), entity.MaxPeople))
 	if err != nil {
@@ -59,23 +60,25 @@ func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttend
 	return resp, nil
 }
 
-// isAttendeeVisible asks somebody who comes. Without an answer they are left out.
+// isAttendeeVisible reports whether an attendee lets the caller see them. It returns false if the ask
+// fails.
 func isAttendeeVisible(v *entity.View, id string) bool {
 	seen := func(acquainted bool) bool {
 		said, _ := entity.Ask[*pb.MaySeeAttendeeResponse](v, &pb.MaySeeAttendeeRequest{UserId: id, Acquainted: acquainted})
 		return said.GetYes()
 	}
-	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most people show themselves to everybody.
+	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most profiles are public, so try the cheaper check first.
 }
 
-// maySeeAttendee runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
+// maySeeAttendee runs on the attendee's entity. An attendee list reveals where a user will be, so minors
+// are shown only to their friends and contacts.
 func maySeeAttendee(v *entity.View, req *pb.MaySeeAttendeeRequest) (*pb.MaySeeAttendeeResponse, error) {
 	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.PrivacyAction_SEE_PROFILE).Allowed
 	return &pb.MaySeeAttendeeResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
 func removeAttendee(tx *entity.Tx, req *pb.RemoveAttendeeRequest) (*pb.RemoveAttendeeResponse, error) {
-	_, g, err := requireOrganiser(tx, req.Seq, "turn people away")
+	_, g, err := requireOrganiser(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -92,9 +95,9 @@ func removeAttendee(tx *entity.Tx, req *pb.RemoveAttendeeRequest) (*pb.RemoveAtt
 	case req.Undo || state == pb.Attendance_REMOVED_BY_ORGANISER:
 		return &pb.RemoveAttendeeResponse{}, nil
 	case !mayCome(state):
-		return nil, entity.Errorf(entity.NotFound, "this person has not said that they may come")
+		return nil, errAttendeeNotFound
 	case m.Number == g.Organiser:
-		return nil, entity.Errorf(entity.Invalid, "you cannot turn yourself away; change your answer")
+		return nil, errCannotRemoveOrganizer
 	}
 	d.withdraw(tx, m.Number)
 	d.putAnswer(tx, m.Number, &pb.MeetupAnswer{State: pb.Attendance_REMOVED_BY_ORGANISER})
@@ -105,7 +108,7 @@ func removeAttendee(tx *entity.Tx, req *pb.RemoveAttendeeRequest) (*pb.RemoveAtt
 }
 
 func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error) {
-	_, g, err := requireOrganiser(tx, req.Seq, "check people in")
+	_, g, err := requireOrganiser(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -114,9 +117,9 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	case err != nil:
 		return nil, err
 	case (req.Code == "") == (req.UserId == ""):
-		return nil, entity.Errorf(entity.Invalid, "give either a code or a user_id")
+		return nil, entity.ErrFieldInvalid.With("code", "or user_id must be set, but not both")
 	case time.UnixMilli(d.StartsAt).Sub(tx.Now()) > checkInWindow:
-		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.FormatDuration(checkInWindow))
+		return nil, errCheckInNotOpen.With(int(checkInWindow.Hours()))
 	}
 	member := d.holderOf(tx, req.Code)
 	if m, _ := conversation.Member(tx, req.UserId); m != nil {
@@ -124,7 +127,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	}
 	old := d.answerOf(tx, member)
 	if old.GetState() != pb.Attendance_GOING {
-		return nil, entity.Errorf(entity.NotFound, "this is nobody with a seat on this date")
+		return nil, errReservationNotFound
 	}
 	if !old.Arrived {
 		row := old.CloneVT()
@@ -136,14 +139,15 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	return &pb.CheckInResponse{UserId: conversation.Name(tx, member), Guests: old.Guests, Again: old.Arrived}, nil
 }
 
-// code returns what the holder of a ticket shows at check-in. It is stored nowhere. After a restore somebody else can get the same ticket.
+// code derives the check-in code for a ticket. The hash includes the holder, because ticket numbers can be
+// reused after a backup is restored.
 func (d date) code(v entity.Viewer, ticket uint64, holder uint32) string {
 	number := strconv.FormatUint(ticket, 10)
 	proof := v.KeyedHash("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))
 	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeChars]
 }
 
-// holderOf returns the number of the member with a seat whose code this is, or 0.
+// holderOf returns the member number for a check-in code, or 0 if the code does not match a reserved seat.
 func (d date) holderOf(v entity.Viewer, code string) uint32 {
 	tidy := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
 	code = tidy(strings.ToUpper(code))

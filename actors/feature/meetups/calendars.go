@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// maxCalendarDates and maxCalendarBytes bound a calendar to some hundred kilobytes. Past dates are left out first, then the latest.
+// Size limits of a calendar feed. Past dates are dropped first, then the dates furthest in the future.
 const maxCalendarDates, maxCalendarBytes = 500, 256 << 10
 
 var calendars = entity.TableBy[pb.CalendarKey]()
@@ -21,7 +21,7 @@ func openCalendar(tx *entity.Tx, req *pb.OpenCalendarRequest) (*pb.OpenCalendarR
 		return nil, err
 	}
 	if req.TribeId != 0 && !user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: req.TribeId}) {
-		return nil, entity.Errorf(entity.NotFound, "you are in no such tribe")
+		return nil, errCalendarTribeNotFound
 	}
 	calendars.Put(tx, pb.CalendarKey{Tribe: req.TribeId}, &pb.Calendar{At: tx.Now().UnixMilli(), Opened: tx.Emit(&pb.CalendarsChanged{})})
 	return &pb.OpenCalendarResponse{}, nil
@@ -32,7 +32,7 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 		return nil, err
 	}
 	resp := &pb.ListCalendarsResponse{}
-	if user.DeviceOnProbation(v, v.Caller().Device) { // An address would outlive it.
+	if user.DeviceOnProbation(v, v.Caller().Device) { // An untrusted device could keep using a URL after it is signed out.
 		return resp, nil
 	}
 	for key, row := range calendars.Scan(v, nil) {
@@ -42,7 +42,8 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 	return resp, nil
 }
 
-// calendarSecret is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
+// calendarSecret derives the secret part of a feed URL. It includes the creation time, so that a URL is
+// not reissued after a backup is restored or a user ID is reused.
 func calendarSecret(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
 	return [conversation.CalendarSecretBytes]byte(v.KeyedHash("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
 }
@@ -67,7 +68,8 @@ func endCalendar(tx *entity.Tx, tribe uint64) {
 	}
 }
 
-// onDeviceSignedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
+// onDeviceSignedOut revokes all calendar feeds when a device is forcibly signed out, because its holder
+// may have copied the URLs.
 func onDeviceSignedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
 	if !e.Replaced && !e.Voluntary {
 		endCalendars(tx)
@@ -75,7 +77,8 @@ func onDeviceSignedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
 	return nil
 }
 
-// beforeRecognizeDevice does the same for a stranger's device, which may have signed out by then.
+// beforeRecognizeDevice revokes all calendar feeds when the user reports an unrecognized device, even if
+// it has already signed out.
 func beforeRecognizeDevice(tx *entity.Tx, req *pb.RecognizeDeviceRequest) error {
 	if req.Stranger {
 		endCalendars(tx)
@@ -101,7 +104,8 @@ func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOw
 	return nil, conversation.ErrCalendarNotFound
 }
 
-// readCalendar fails if a tribe does. A calendar program would delete what is missing.
+// readCalendar renders a calendar feed. It fails if any tribe cannot be read, because calendar apps would
+// delete the events missing from a partial feed.
 func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendarResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -114,7 +118,7 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	if err != nil {
 		return nil, err
 	}
-	// What the user has answered comes first, so that no flood of other dates leaves it out.
+	// Put the user's own dates first, so that other dates cannot crowd them out.
 	mine, err := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
 	others, err2 := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage})
 	others = slices.DeleteFunc(others, func(item *pb.MeetupItem) bool {
@@ -123,7 +127,8 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 	return &pb.ReadCalendarResponse{Calendar: subscription(tribe.Name, comingFirst(v, append(mine, others...)), req.Client)}, cmp.Or(err, err2)
 }
 
-// recent returns the next dates of some lists, and those that have ended lately if there is room for all.
+// recent returns the upcoming dates that the requests select. It includes recently ended dates if
+// everything fits in a feed.
 func recent(v *entity.View, each ...*pb.ListMeetupsRequest) (all []*pb.MeetupItem, err error) {
 	for _, past := range []bool{true, false} {
 		for _, one := range each {
@@ -137,7 +142,7 @@ func recent(v *entity.View, each ...*pb.ListMeetupsRequest) (all []*pb.MeetupIte
 	return all, err
 }
 
-// comingFirst returns the dates for which a calendar has room, in the order of their need.
+// comingFirst moves upcoming dates ahead of past dates, and truncates the list to fit in a feed.
 func comingFirst(v entity.Viewer, items []*pb.MeetupItem) []*pb.MeetupItem {
 	var coming, past []*pb.MeetupItem
 	for _, item := range items {

@@ -11,7 +11,8 @@ import (
 	"kith/actors/user"
 )
 
-// maxTribesPerBlock bounds the tribes that hear of a block: twice as many as somebody is usually allowed. In others the seats stay.
+// maxTribesPerBlock limits the tribes that are notified of a block. It is twice the default number of
+// tribes per user. RSVPs in any further tribes are kept.
 const maxTribesPerBlock = 200
 
 func onMemberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
@@ -32,8 +33,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// release gives back the seats of somebody who goes, and has the meetups called off that they organise. That they were
-// turned away stays, unless they are erased: otherwise they could leave and come back.
+// release deletes a departing member's RSVPs and cancels the meetups they organize. Removals by an
+// organizer are kept unless the user is erased, so that rejoining does not undo them.
 func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	if m == nil || conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return
@@ -48,14 +49,14 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	}
 }
 
-// releaseSeat withdraws an answer, and leaves it to another Step to fill the seats.
+// releaseSeat deletes a member's RSVP, and schedules a later Step to fill the seat from the waitlist.
 func (d date) releaseSeat(tx *entity.Tx, member uint32) {
 	if d.withdraw(tx, member); d.tally(tx).Waiting > 0 {
 		d.of.scheduleTick(tx)
 	}
 }
 
-// onPostChanged takes the seats of those for whom a meetup is not any more.
+// onPostChanged deletes the RSVPs of users who are no longer in a meetup's audience.
 func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	if g, ok := load(tx, e.Seq); ok && conversation.IsRestrictedPost(tx, e.Seq) {
 		g.removeNonReaders(tx)
@@ -63,7 +64,8 @@ func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	return nil
 }
 
-// onPersonBlocked runs on a user. After a block two people cannot read each other's meetups, so they could not give back their seats.
+// onPersonBlocked tells the user's tribes to delete the two users' RSVPs for each other's meetups. The
+// block hides those meetups, so the seats would otherwise stay reserved.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	left := maxTribesPerBlock
 	for key := range user.Tribes.Scan(tx, nil) {
@@ -93,7 +95,8 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyMeetupBlockRequest) (*pb.ApplyMeetup
 	return &pb.ApplyMeetupBlockResponse{}, nil
 }
 
-// answeredBy returns the dates for which a member has answered, and perhaps those from which they were turned away.
+// answeredBy returns the dates for which a member has an RSVP. If turnedAway is true, it includes dates
+// from which the organizer removed them.
 func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
 	for key, row := range answers.Scan(tx, pb.MeetupAnswerByMember(member)) {
 		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_REMOVED_BY_ORGANISER {
@@ -127,7 +130,8 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// dropPage deletes the next answers for the first meetup of a range, and tells those who would have come. With the last one it deletes the meetup.
+// dropPage deletes a batch of RSVPs for the first deleted meetup in the range, and notifies the attendees.
+// It deletes the meetup's row after the last batch.
 func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsResponse, error) {
 	var g meetup
 	for key, row := range conversation.Meetups.ScanRange(tx, pb.MeetupKey{Seq: req.From}, pb.MeetupKey{Seq: req.Through + 1}) {
@@ -146,7 +150,9 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 	for _, key := range keys {
 		d, id := g.on(key.Date), conversation.Name(tx, key.Member)
 		if !d.isOver(tx) && mayCome(d.answerOf(tx, key.Member).GetState()) && id != "" && (key.Member != g.Organiser || id != tx.Caller().User) {
-			g.on(1).notify(tx, id, pb.PostNotice_CANCELLED) // One notice for all dates. Also if it was called off before: they may not have been told yet.
+			// Using date 1 merges all dates into one notice. Canceled dates are included, because their
+			// notices may not have been sent yet.
+			g.on(1).notify(tx, id, pb.PostNotice_CANCELLED)
 		}
 		d.withdraw(tx, key.Member)
 	}
@@ -159,13 +165,13 @@ func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsRespons
 	return &pb.DropMeetupsResponse{}, nil
 }
 
-// check counts all answers again.
+// check verifies that the tickets and tallies match the RSVPs.
 func check(v *entity.View, report func(sentence string)) {
 	counted, unmatched := map[pb.MeetupTallyKey]*pb.MeetupTally{}, tickets.Count(v, nil)
 	for key, row := range answers.Scan(v, nil) {
 		d := date{of: meetup{seq: key.Seq}, number: key.Date}
 		if ticket, _ := tickets.Get(v, d.ticketKey(row.State, row.Ticket)); ticket.GetMember() != key.Member || !tallies.Has(v, d.tallyKey()) {
-			report(fmt.Sprintf("an answer for meetup %d has no ticket, or is not counted", key.Seq))
+			report(fmt.Sprintf("an RSVP for meetup %d has no ticket or tally", key.Seq))
 		}
 		if unmatched--; counted[d.tallyKey()] == nil {
 			counted[d.tallyKey()] = &pb.MeetupTally{}
@@ -173,13 +179,13 @@ func check(v *entity.View, report func(sentence string)) {
 		count(counted[d.tallyKey()], row, 1)
 	}
 	if unmatched != 0 {
-		report("the meetups have not as many tickets as answers")
+		report("the number of meetup tickets does not match the number of RSVPs")
 	}
 	for key, t := range tallies.Scan(v, nil) {
 		want := &pb.MeetupTally{LastTicket: t.LastTicket}
 		proto.Merge(want, counted[key])
 		if g, ok := load(v, key.Seq); !ok || int(key.Date) > len(g.Dates) || !proto.Equal(t, want) {
-			report(fmt.Sprintf("the counts of meetup %d on date %d are not those of its answers", key.Seq, key.Date))
+			report(fmt.Sprintf("the tally of meetup %d, date %d does not match its RSVPs", key.Seq, key.Date))
 		}
 	}
 }

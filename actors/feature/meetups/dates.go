@@ -8,22 +8,23 @@ import (
 	"kith/actors/pb"
 )
 
-// People say when they meet on the clocks of a place, and repeat that by the calendar. A meetup stores the instants
-// that this comes to, so that each date can be moved or called off by itself.
+// Requests specify local times and a recurrence rule. A meetup stores the resulting absolute times, so
+// that each date can be moved or canceled individually.
 
 const (
 	day = 24 * time.Hour
-	// localTime is how requests write a time on the clocks of a zone.
+	// localTime is the layout of local times in requests.
 	localTime = "2006-01-02T15:04"
 
-	// maxDates is a year of weeks. They are in one row.
+	// maxDates allows a year of weekly dates. All dates are stored in one row.
 	maxDates = 53
-	// maxSeries and maxAhead bound how long answers wait, and how likely a country changes its clocks meanwhile.
+	// maxSeries limits the length of a series, and maxAhead how far in the future it starts. This limits
+	// how long RSVPs are stored, and the risk that time zone rules change in the meantime.
 	maxSeries = 366 * day
 	maxAhead  = 2 * 366 * day
-	// maxDate is a journey.
+	// maxDate is the maximum duration of one date, long enough for a trip.
 	maxDate = 14 * day
-	// startGrace lets somebody announce what is going on.
+	// startGrace allows creating a meetup that has just started.
 	startGrace = time.Hour
 )
 
@@ -40,26 +41,27 @@ func datesOf(now time.Time, req *pb.CreateMeetupRequest) (dates []*pb.Meetup_Dat
 	return dates, rule, err
 }
 
-// newDate returns a date without the reminders whose time has passed.
+// newDate returns a date at its current stage, so that reminders that are already overdue are skipped.
 func newDate(now, starts, ends time.Time) *pb.Meetup_Date {
 	d := &pb.Meetup_Date{StartsAt: starts.UnixMilli(), EndsAt: ends.UnixMilli()}
 	d.Stage = stageAt(now, d, starts.Location())
 	return d
 }
 
-// requireInTime refuses a date that its post would call off by its deletion: after message_ttl, or after so many seconds that are not 0.
+// requireInTime returns an error if the post would expire before d ends, through either message_ttl or its
+// auto-delete timer. seconds is that timer's duration, or 0 for none.
 func requireInTime(v entity.Viewer, d *pb.Meetup_Date, posted time.Time, seconds uint32) error {
 	if life := conversation.ExpiresBefore(v, d.EndsAt, posted, seconds); life != 0 {
-		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the meetup must be over by then", conversation.FormatDuration(life))
+		return errMeetupOutlivesPost.With(conversation.DurationLabel(life))
 	}
 	return nil
 }
 
-// span reads the beginning and the end of a date.
+// span parses and validates the start and end times of a date.
 func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err error) {
 	zone := entity.Zone(zoneName)
 	if zone == nil || zoneName == "" {
-		return starts, ends, entity.Errorf(entity.Invalid, `zone must be the name of a time zone, such as "Europe/Berlin"`)
+		return starts, ends, entity.ErrFieldInvalid.With("zone", `must be an IANA time zone, such as "Europe/Berlin"`)
 	}
 	if starts, err = parse("starts", from, zone); err != nil {
 		return starts, ends, err
@@ -67,13 +69,13 @@ func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err
 	switch ends, err = parse("ends", to, zone); {
 	case err != nil:
 	case !ends.After(starts):
-		err = entity.Errorf(entity.Invalid, "a meetup must end after it begins")
+		err = errMeetupEndsBeforeStart
 	case ends.Sub(starts) > maxDate:
-		err = entity.Errorf(entity.TooLarge, "a meetup lasts at most %d days", maxDate/day)
+		err = errMeetupTooLong.With(int(maxDate / day))
 	case now.Sub(starts) > startGrace || !ends.After(now):
-		err = entity.Errorf(entity.Invalid, "this time has passed")
+		err = errMeetupInPast
 	case starts.Sub(now) > maxAhead:
-		err = entity.Errorf(entity.TooLarge, "a meetup must begin within two years")
+		err = errMeetupTooFarAhead
 	}
 	return starts, ends, err
 }
@@ -81,23 +83,25 @@ func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err
 func parse(field, local string, zone *time.Location) (time.Time, error) {
 	wall, err := time.Parse(localTime, local)
 	if err != nil {
-		return wall, entity.Errorf(entity.Invalid, `%s must be a local time such as "2027-03-14T19:30"`, field)
+		return wall, entity.ErrFieldInvalid.With(field, `must be a local time, such as "2027-03-14T19:30"`)
 	}
 	at, exists := instant(wall, zone)
 	if !exists {
-		return at, entity.Errorf(entity.Invalid, "there is no %s on that night, because the clocks are put forward; choose another time", wall.Format("15:04"))
+		return at, errNonexistentLocalTime.With(wall.Format("15:04"))
 	}
 	return at, nil
 }
 
-// wallOf returns what the clocks of its zone show at an instant, as a time in UTC, where all days are equally long.
+// wallOf returns the wall clock time of at as a UTC time, so that date arithmetic is unaffected by
+// daylight saving time.
 func wallOf(at time.Time) time.Time {
 	_, offset := at.Zone()
 	return at.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// instant returns when the clocks of a zone first show a time. If they skip it, it returns when they would have shown it,
-// as RFC 5545 does. time.Date promises neither.
+// instant converts a wall clock time in zone to an absolute time. Following RFC 5545, a repeated time
+// means its first occurrence, and a skipped time uses the offset before the gap (exists is then false).
+// time.Date guarantees neither.
 func instant(wall time.Time, zone *time.Location) (at time.Time, exists bool) {
 	by := func(near time.Time) time.Time {
 		_, offset := near.In(zone).Zone()
@@ -110,38 +114,35 @@ func instant(wall time.Time, zone *time.Location) (at time.Time, exists bool) {
 	return before, wallOf(before).Equal(wall)
 }
 
-// A date is one of a meetup.
+// A date is one occurrence of a meetup.
 type date struct {
 	*pb.Meetup_Date
 	of     meetup
-	number uint32 // from 1
+	number uint32 // starts at 1
 }
 
-// on returns a date that exists.
+// on returns the date with the given number, which must exist.
 func (g meetup) on(number uint32) date { return date{g.Dates[number-1], g, number} }
 
-// date returns the date that a request names. 0 is the first.
+// date returns the date with a client-supplied number, or an error if it does not exist. Zero means the
+// first date.
 func (g meetup) date(number uint32) (date, error) {
 	if int64(number) > int64(len(g.Dates)) {
-		return date{}, entity.Errorf(entity.NotFound, "this meetup has no date %d", number)
+		return date{}, errMeetupDateNotFound.With(number)
 	}
 	return g.on(max(1, number)), nil
 }
 
-// upcomingDate is date for one that can still take place.
+// upcomingDate is like date, but also returns an error if the date has ended or was canceled.
 func (g meetup) upcomingDate(v entity.Viewer, number uint32) (date, error) {
 	d, err := g.date(number)
 	if err == nil && !d.isUpcoming(v) {
-		err = errOver()
+		err = errMeetupOver
 	}
 	return d, err
 }
 
-func errOver() error {
-	return entity.Errorf(entity.Expired, "this meetup is over, or was called off")
-}
-
-// upcoming returns the numbers of the dates that can still take place.
+// upcoming returns the numbers of the dates that have neither ended nor been canceled.
 func (g meetup) upcoming(v entity.Viewer) (numbers []uint32) {
 	for i := range uint32(len(g.Dates)) {
 		if g.on(i + 1).isUpcoming(v) {
@@ -153,7 +154,8 @@ func (g meetup) upcoming(v entity.Viewer) (numbers []uint32) {
 
 func (d date) isUpcoming(v entity.Viewer) bool { return !d.Cancelled && !d.isOver(v) }
 
-// isOver also holds for a date that a clock which was far ahead has made the server forget.
+// isOver reports whether the date has ended. It is also true if the date's RSVPs were deleted early
+// because the server's clock was far ahead.
 func (d date) isOver(v entity.Viewer) bool {
 	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Meetup_Date_FORGOTTEN
 }

@@ -11,10 +11,10 @@ import (
 	"kith/actors/pb"
 )
 
-// Each date is an event of its own, in UTC. A rule with a zone would be shorter, but dates differ in what the reader is to them,
-// and programs disagree about exceptions and about hours that the clocks skip.
+// Each date is exported as a separate VEVENT in UTC. An RRULE would be shorter, but the user's RSVP
+// differs from date to date, and calendar apps handle exceptions and daylight saving gaps inconsistently.
 
-// refreshInterval is how often a calendar asks to be fetched, as RFC 7986 writes it.
+// refreshInterval is the suggested polling interval of a feed (REFRESH-INTERVAL in RFC 7986).
 const refreshInterval = "PT1H"
 
 func download(v *entity.View, req *pb.DownloadMeetupRequest) (*pb.DownloadMeetupResponse, error) {
@@ -34,14 +34,15 @@ func download(v *entity.View, req *pb.DownloadMeetupRequest) (*pb.DownloadMeetup
 		}
 		item := d.show(v, reader, post, 1)
 		if i > 0 && len(numbers)*entity.EncodedSize(item) > entity.MaxPageBytes {
-			item.Description = "" // The reply has to fit into a frame.
+			item.Description = "" // The response must fit in one frame.
 		}
 		add(file, item, "")
 	}
 	return &pb.DownloadMeetupResponse{Calendar: file.Serialize(ics.WithNewLineWindows)}, nil
 }
 
-// subscription returns a calendar that is fetched again and again. It is the same as long as its dates are.
+// subscription renders items as an iCalendar feed. The output is deterministic, so it changes only when
+// the items do.
 func subscription(name string, items []*pb.MeetupItem, client string) string {
 	file := ics.NewCalendarFor("Kith")
 	file.SetName(name)
@@ -53,7 +54,8 @@ func subscription(name string, items []*pb.MeetupItem, client string) string {
 	return file.Serialize(ics.WithNewLineWindows)
 }
 
-// add names nobody: the file goes to whoever keeps the reader's calendar.
+// add appends a VEVENT for item. It omits all user names and IDs, because the file is shared with the
+// user's calendar provider.
 func add(file *ics.Calendar, item *pb.MeetupItem, client string) {
 	e := file.AddEvent(fmt.Sprintf("%d-%d-%d@kith", item.ConversationId, item.Seq, item.Date))
 	e.SetDtStampTime(time.UnixMilli(item.ChangedAt))
@@ -80,11 +82,12 @@ func add(file *ics.Calendar, item *pb.MeetupItem, client string) {
 		e.SetStatus(ics.ObjectStatusConfirmed)
 	}
 	if item.Cancelled || state != pb.Attendance_GOING && !item.Organises {
-		e.SetTimeTransparency(ics.TransparencyTransparent) // It does not make them busy.
+		e.SetTimeTransparency(ics.TransparencyTransparent) // Show the time as free.
 	}
 }
 
-// sequence grows with each change of the meetup, and when the reader moves up from the waiting list. Some calendars take a change only then.
+// sequence returns the event's SEQUENCE, which increases when the meetup changes or the user gets a seat
+// from the waitlist. Some calendar apps ignore updates unless it increases.
 func sequence(item *pb.MeetupItem) int {
 	if item.Mine.GetState() == pb.Attendance_WAITING {
 		return 2 * int(item.Revision)

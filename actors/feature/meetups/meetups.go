@@ -9,6 +9,7 @@ package meetups
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,7 +24,7 @@ import (
 
 // Feature is the meetups feature.
 var Feature = entity.Feature{Name: "meetups", Parts: []entity.Part{
-	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends meetups.
+	conversation.Content(entityType, conversation.ContentRules{}), // Clients cannot send this entity type directly.
 	entity.Command(create),
 	entity.Command(change),
 	entity.Command(move),
@@ -70,40 +71,43 @@ var Feature = entity.Feature{Name: "meetups", Parts: []entity.Part{
 	TextEntity: entityType,
 }}
 
-// Limits in characters. The first two are those of Discord.
+// Length limits in characters. The title and description limits match Discord's.
 const (
 	maxTitleChars       = 100
 	maxDescriptionChars = 1000
-	maxAddressChars     = 300 // with how to find the entrance
+	maxAddressChars     = 300 // leaves room for directions
 )
 
 const (
-	// maxSeats is as many as a tribe has members.
+	// maxSeats equals the maximum size of a tribe.
 	maxSeats = 100_000
-	// maxGuests is a family. It bounds how many people move up when one cancels.
+	// maxGuests limits the guests per attendee, and therefore the waitlist promotions that one
+	// cancellation can cause.
 	maxGuests = 10
-	// areaResolution makes an area about 0.7 km² large: a quarter, and not a house.
+	// areaResolution is the H3 resolution of a meetup's area. At about 0.7 km², a cell identifies a
+	// neighborhood but not a building.
 	areaResolution = 8
 
-	// maxComing bounds the meetups of a tribe that have dates to come. 100, as in Discord. Those for fewer than all members
-	// are counted apart, because no moderator can delete them.
+	// maxComing limits a tribe's upcoming meetups, and matches Discord's limit. Meetups with a restricted
+	// audience are counted separately, because moderators cannot delete them.
 	maxComing = 100
-	// maxOpen also counts those that have ended or were called off lately. Each list reads them.
+	// maxOpen limits a tribe's upcoming, recently ended and recently canceled meetups combined. Every List
+	// call scans them.
 	maxOpen = 300
-	// maxOpenOfMember keeps one member from using these up. It does not hold for moderators.
+	// maxOpenOfMember limits one member's share of maxOpen. Moderators are exempt.
 	maxOpenOfMember = 20
-	// keptForModerators is how many of the first two limits other members cannot use, however many they are.
+	// keptForModerators is the number of slots in maxComing and maxOpen that are reserved for moderators.
 	keptForModerators = 20
-	// keptForFirsts is how many more are only for members who have no meetup yet.
+	// keptForFirsts is the number of additional slots reserved for members who have no open meetup.
 	keptForFirsts = 20
 )
 
-// entityType is the type of the text entity that tells clients that a text is a meetup. The entity covers the title.
+// entityType is the text entity type that marks a post as a meetup. The entity covers the title.
 const entityType = "meetup"
 
 var addresses = entity.TableBy[pb.MeetupAddressKey]()
 
-// A meetup is a row, which a command may change, with the seq of its post.
+// meetup pairs a Meetup row with its post's seq. In commands, the row is a copy that is safe to modify.
 type meetup struct {
 	*pb.Meetup
 	seq uint64
@@ -140,14 +144,14 @@ func create(tx *entity.Tx, req *pb.CreateMeetupRequest) (*pb.CreateMeetupRespons
 func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	info := conversation.Of(tx)
 	if info.Type != pb.Conversation_TRIBE {
-		return entity.Errorf(entity.Invalid, "only tribes have meetups")
+		return errMeetupsNotSupported
 	}
 	if err := conversation.RequireRight(tx, me, pb.Right_ORGANISE); err != nil {
 		return err
 	}
-	if info.Visibility != pb.Conversation_HIDDEN { // Strangers would learn where and when to find them.
+	if info.Visibility != pb.Conversation_HIDDEN { // A meetup would tell strangers where and when to find a minor.
 		if standing, err := user.QueryStatus(tx, me.UserId); err != nil || standing.Minor {
-			return cmp.Or[error](err, entity.Errorf(entity.Denied, "only adults can organise a meetup in a tribe that strangers can find"))
+			return cmp.Or[error](err, errMeetupOrganizerUnderage)
 		}
 	}
 	all, coming, own := 0, 0, 0
@@ -166,24 +170,25 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	}
 	switch {
 	case own >= maxOpenOfMember && !moderates:
-		return entity.Errorf(entity.TooLarge, "you can have at most %d meetups in a tribe, with those that have ended lately; delete one first", maxOpenOfMember)
+		return errTooManyOwnMeetups.With(maxOpenOfMember)
 	case coming >= maxComing || all >= maxOpen:
-		return entity.Errorf(entity.TooLarge, "this tribe has as many meetups as it can have, with those that have ended lately")
+		return errTooManyMeetups
 	}
 	return nil
 }
 
-// isFullyCancelled reports whether a meetup has no date left that was not called off.
+// isFullyCancelled reports whether all of a meetup's remaining dates are canceled.
 func isFullyCancelled(v entity.Viewer, seq uint64) bool {
 	row, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	return row.GetLastEndsAt() <= v.Now().UnixMilli()
 }
 
-// text returns the words of a meetup as a text, which every client can show.
+// text validates a meetup's title and description, and combines them into text content that any client can
+// display.
 func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	title, description = strings.TrimSpace(title), strings.TrimSpace(description)
 	if title == "" || strings.ContainsFunc(title, user.IsLayoutControl) {
-		return nil, entity.Errorf(entity.Invalid, "a meetup needs a title of one line")
+		return nil, errInvalidMeetupTitle
 	}
 	all := &pb.Text{
 		Text:     strings.TrimSpace(title + "\n" + description),
@@ -191,12 +196,12 @@ func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	}
 	content := &pb.Content{Type: &pb.Content_Text{Text: all}}
 	return content, cmp.Or(
-		conversation.ValidateTextField("the title", title, maxTitleChars),
-		conversation.ValidateTextField("the description", description, maxDescriptionChars),
+		conversation.ValidateTextField("title", title, maxTitleChars),
+		conversation.ValidateTextField("description", description, maxDescriptionChars),
 		conversation.ValidateContent(v, content, entityType))
 }
 
-// parseText is the reverse of text.
+// parseText extracts the title and description from a meetup's post.
 func parseText(post *entity.Event) (title, description string) {
 	title, description, _ = strings.Cut(conversation.PlainText(post.Body.(*pb.MessageSent).Content), "\n")
 	return title, description
@@ -205,13 +210,13 @@ func parseText(post *entity.Event) (title, description string) {
 func (g meetup) validate() error {
 	switch area, ok := geo.Parse(g.Area); {
 	case g.Area != "" && (!ok || area.Res() != areaResolution || area.String() != g.Area):
-		return entity.Errorf(entity.Invalid, "area must be an H3 cell of resolution %d, in lower case", areaResolution)
+		return entity.ErrFieldInvalid.With("area", fmt.Sprintf("must be a lowercase H3 cell of resolution %d", areaResolution))
 	case g.Seats > maxSeats:
-		return entity.Errorf(entity.TooLarge, "a meetup has at most %d seats; 0 means that there is no limit", maxSeats)
+		return errTooManySeats.With(maxSeats)
 	case g.Guests > maxGuests:
-		return entity.Errorf(entity.TooLarge, "a person can bring at most %d guests", maxGuests)
-	case g.Seats != 0 && g.Guests >= g.Seats: // Otherwise somebody could wait for ever, with everybody else behind them.
-		return entity.Errorf(entity.Invalid, "there must be more seats than one person can bring guests")
+		return errGuestLimitTooHigh.With(maxGuests)
+	case g.Seats != 0 && g.Guests >= g.Seats: // A party that can never fit would block the waitlist.
+		return errGuestLimitExceedsSeats
 	}
 	return nil
 }
@@ -232,11 +237,11 @@ func (g meetup) setAddress(tx *entity.Tx, address string) error {
 	}
 	addresses.Put(tx, g.addressKey(), &pb.MeetupAddress{Address: address})
 	return cmp.Or(
-		conversation.ValidateTextField("the address", address, maxAddressChars),
+		conversation.ValidateTextField("address", address, maxAddressChars),
 		conversation.RequireContent(tx, pb.TextContent(address)))
 }
 
-// announce stores a meetup that was changed, and says so.
+// announce stores a new or changed meetup and emits MeetupChanged.
 func (g meetup) announce(tx *entity.Tx) {
 	g.Revision, g.ChangedAt, g.LastEndsAt = g.Revision+1, tx.Now().UnixMilli(), 0
 	for _, date := range g.Dates {
@@ -255,7 +260,7 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 	}
 	coming := g.upcoming(tx)
 	if len(coming) == 0 {
-		return nil, errOver()
+		return nil, errMeetupOver
 	}
 	old, address := g.CloneVT(), g.address(tx)
 	title, description := parseText(post)
@@ -279,7 +284,7 @@ func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupRespons
 	return &pb.ChangeMeetupResponse{}, nil
 }
 
-// or returns an optional field if it is set.
+// or returns *set, or otherwise if set is nil.
 func or[T any](set *T, otherwise T) T {
 	if set != nil {
 		return *set
@@ -287,11 +292,12 @@ func or[T any](set *T, otherwise T) T {
 	return otherwise
 }
 
-// requireSeats returns an error if there are fewer seats than people have got. Nobody loses theirs by a number.
+// requireSeats returns an error if any of the dates has more seats taken than the new capacity. Lowering
+// the capacity never removes attendees.
 func (g meetup) requireSeats(tx *entity.Tx, dates []uint32) error {
 	for _, number := range dates {
 		if taken := g.on(number).tally(tx).Going; g.Seats != 0 && taken > g.Seats {
-			return entity.Errorf(entity.Conflict, "%d seats are taken, so there cannot be fewer; turn somebody away first", taken)
+			return errSeatsAlreadyTaken.With(taken)
 		}
 	}
 	return nil
@@ -313,9 +319,9 @@ func move(tx *entity.Tx, req *pb.MoveMeetupRequest) (*pb.MoveMeetupResponse, err
 	to, i := newDate(tx.Now(), starts, ends), int(d.number)-1
 	switch {
 	case to.StartsAt == d.StartsAt && to.EndsAt == d.EndsAt:
-		return &pb.MoveMeetupResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.MoveMeetupResponse{}, nil
 	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
-		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
+		return nil, errMeetupDateOutOfOrder
 	}
 	if err := requireInTime(tx, to, tx.EventTime(post), post.Body.(*pb.MessageSent).AutoDeleteSeconds); err != nil {
 		return nil, err
@@ -336,7 +342,7 @@ func cancel(tx *entity.Tx, req *pb.CancelMeetupRequest) (*pb.CancelMeetupRespons
 		return nil, err
 	}
 	if !g.mayCancel(tx, me) {
-		return nil, entity.Errorf(entity.Denied, "only the organiser and moderators can call off a meetup")
+		return nil, errMeetupCancelDenied
 	}
 	dates := g.upcoming(tx)
 	if req.Date != 0 {
@@ -367,7 +373,7 @@ func (g meetup) cancelDates(tx *entity.Tx, dates []uint32) {
 	g.announce(tx)
 }
 
-// find returns a meetup that the caller may read, with its post.
+// find returns a meetup and its post, or an error if the caller cannot read it.
 func find(v entity.Viewer, seq uint64) (*entity.Event, meetup, error) {
 	post, _, err := conversation.Post(v, seq)
 	if err != nil {
@@ -375,12 +381,12 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, meetup, error) {
 	}
 	g, ok := load(v, seq)
 	if !ok {
-		return nil, g, entity.Errorf(entity.NotFound, "post %d is not a meetup", seq)
+		return nil, g, errMeetupNotFound.With(seq)
 	}
 	return post, g, nil
 }
 
-// load returns a meetup, whoever may read it.
+// load returns the meetup at seq without checking access.
 func load(v entity.Viewer, seq uint64) (g meetup, ok bool) {
 	row, ok := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	if _, changes := v.(*entity.Tx); changes {
@@ -389,22 +395,23 @@ func load(v entity.Viewer, seq uint64) (g meetup, ok bool) {
 	return meetup{row, seq}, ok
 }
 
-// requireOrganiser is find for the organiser, while they are a member. act completes the sentence "only the organiser can …".
-func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, meetup, error) {
+// requireOrganiser is like find, but also requires the caller to be the organizer and a current member.
+func requireOrganiser(tx *entity.Tx, seq uint64) (*entity.Event, meetup, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
 		return nil, meetup{}, err
 	}
 	post, g, err := find(tx, seq)
 	if err == nil && me.Number != g.Organiser {
-		err = entity.Errorf(entity.Denied, "only the organiser can %s", act)
+		err = errNotMeetupOrganizer
 	}
 	return post, g, err
 }
 
-// requireEditor is requireOrganiser for what all readers will see, so they must still have the rights for it.
+// requireEditor is like requireOrganiser, but also requires the SEND and ORGANISE rights, because edits
+// are visible to all readers.
 func requireEditor(tx *entity.Tx, seq uint64) (*entity.Event, meetup, error) {
-	post, g, err := requireOrganiser(tx, seq, "change a meetup")
+	post, g, err := requireOrganiser(tx, seq)
 	if err != nil {
 		return nil, g, err
 	}

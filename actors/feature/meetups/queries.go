@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// defaultPage and maxPage are numbers of dates: a few screens.
+	// Default and maximum number of dates per page.
 	defaultPage = 20
 	maxPage     = 50
-	// placesInList bounds how far each date of a list looks for the reader on its waiting list.
+	// placesInList limits the waitlist entries that List scans per date to find the caller's position.
 	placesInList = 30
 )
 
@@ -31,12 +31,13 @@ func get(v *entity.View, req *pb.GetMeetupRequest) (*pb.GetMeetupResponse, error
 	return &pb.GetMeetupResponse{Meetup: d.show(v, conversation.NewReader(v, v.Caller()), post, maxWaiting)}, nil
 }
 
-// next returns the number of the next date that can take place, or else of the last.
+// next returns the number of the next upcoming date, or of the last date if none is upcoming.
 func (g meetup) next(v entity.Viewer) uint32 {
 	return append(g.upcoming(v), uint32(len(g.Dates)))[0]
 }
 
-// show returns a date of a meetup whose post the reader may read.
+// show returns the date as the reader sees it, assuming that they can read the post. It scans up to places
+// waitlist entries for their position.
 func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Event, places uint32) *pb.MeetupItem {
 	g, me := d.of, reader.Member()
 	item := &pb.MeetupItem{
@@ -50,7 +51,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 		item.Area = g.Area
 	}
 	if me == nil && !reader.CanVisit() {
-		return item // It is their own, and they have left: they learn nothing of what has happened since.
+		return item // An organizer who has left can read their post, but not its live counts.
 	}
 	t, address := d.tally(v), g.address(v)
 	item.Tribe, item.HasAddress = conversation.Of(v).Name, located && address != ""
@@ -62,7 +63,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	if item.Mine = d.attendance(v, me.Number, places); item.Organises {
 		item.Arrived = t.Arrived
 	}
-	// A seat on a date that is over does not show where the next ones are.
+	// Only a seat for an upcoming date reveals the address.
 	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.QueryMutant(v, mutant.AddressForAll)
 	if item.Organises || item.HasAddress && seated && d.isUpcoming(v) && g.mayAttend(v, reader) && mayReceiveAddress(v, post.By) {
 		item.Address = address
@@ -70,8 +71,9 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	return item
 }
 
-// isProtectedMinor reports whether the caller must not learn where an organiser will be: that is a minor who does not know them, and
-// strangers can find the tribe. It may have been hidden when the meetup was announced.
+// isProtectedMinor reports whether a meetup's location must be hidden because the organizer is a minor who
+// does not know the caller, and the tribe is discoverable. This can happen when a hidden tribe later
+// becomes visible.
 func isProtectedMinor(v entity.Viewer, organiser string) bool {
 	if organiser == "" || conversation.Of(v).Visibility == pb.Conversation_HIDDEN {
 		return false
@@ -80,8 +82,9 @@ func isProtectedMinor(v entity.Viewer, organiser string) bool {
 	return err != nil || they.Minor && !they.Knows
 }
 
-// mayReceiveAddress reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
-// gets it only from a moderator, or from somebody who may write to them anyway. A minor is hidden from a moderator who has given a false age to them.
+// mayReceiveAddress reports whether the caller may see an address entered by the organizer. Addresses are
+// not moderated, so a minor sees one only if they know the organizer, or if the organizer is a moderator
+// who has not given them a false age.
 func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	if organiser == v.Caller().User {
 		return true
@@ -97,14 +100,14 @@ func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, error) {
 	after, ok := entity.SplitCursor(req.Cursor, len(date{Meetup_Date: &pb.Meetup_Date{}}.position()))
 	if req.Cursor != "" && !ok {
-		return nil, entity.InvalidCursor()
+		return nil, entity.ErrInvalidCursor
 	}
 	resp, reader := &pb.ListMeetupsResponse{}, conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
 	limit, bytes := int(min(cmp.Or(req.Limit, defaultPage), maxPage)), 0
-	posts := map[uint64]*entity.Event{} // nil: it is not for the reader
+	posts := map[uint64]*entity.Event{} // nil if the reader cannot read the post
 	for _, d := range candidates(v, req, reader.Member().GetNumber()) {
 		if slices.Compare(d.position(), after) <= 0 {
 			continue
@@ -129,10 +132,10 @@ func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, 
 	return resp, nil
 }
 
-// position is what lists are sorted by.
+// position returns the date's sort key in lists.
 func (d date) position() []uint64 { return []uint64{uint64(d.StartsAt), d.of.seq, uint64(d.number)} }
 
-// candidates returns the dates that a list asks for, in order, whoever may read them.
+// candidates returns the dates that match req, sorted, without checking access.
 func candidates(v *entity.View, req *pb.ListMeetupsRequest, member uint32) (dates []date) {
 	answered := map[uint64][]uint32{}
 	if req.Mine {
@@ -165,12 +168,12 @@ func candidates(v *entity.View, req *pb.ListMeetupsRequest, member uint32) (date
 	return dates
 }
 
-// mine runs on a user. They have no rows about meetups: their tribes are asked.
+// mine runs on the user's entity, which stores no RSVPs, so it queries each of their tribes.
 func mine(v *entity.View, _ *pb.MyMeetupsRequest) (*pb.MyMeetupsResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	all, _, _ := collect(v, ofAllTribes(v), maxPage) // A damaged tribe does not hide the others.
+	all, _, _ := collect(v, ofAllTribes(v), maxPage) // Return partial results if a tribe fails.
 	page, _ := entity.TakePage(slices.All(all), maxPage, func(int) uint64 { return 0 })
 	return &pb.MyMeetupsResponse{Meetups: page}, nil
 }
@@ -183,8 +186,10 @@ func ofAllTribes(v *entity.View) (each []*pb.ListMeetupsRequest) {
 	return each
 }
 
-// collect returns the earliest dates of some lists, also if a tribe has failed, and whether they fill a calendar or are as many as
-// were wanted. It bounds its own work: each list has few pages before the last date that fits.
+// collect merges the results of several List requests, and returns up to most of the earliest dates. full
+// reports whether the count or size limit was reached. If a tribe fails, collect returns the other results
+// along with the error. It needs no ask budget, because it stops paging once a list is past the last date
+// that fits.
 func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb.MeetupItem, full bool, err error) {
 	for len(each) > 0 {
 		var pages []entity.Answer[*pb.ListMeetupsResponse]
@@ -208,7 +213,8 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 	return all, full, err
 }
 
-// truncateToFit returns the first dates, up to the one with which they are so many, or have the bytes of a calendar.
+// truncateToFit cuts items off once they reach most entries or maxCalendarBytes, and reports whether
+// either limit was reached.
 func truncateToFit(items []*pb.MeetupItem, most int) (first []*pb.MeetupItem, full bool) {
 	left := maxCalendarBytes
 	for i, item := range items {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxRuleBytes limits a recurrence rule, which is repeated in each date of a list.
+	// maxRuleBytes limits the size of a recurrence rule, which List repeats in every date.
 	maxRuleBytes = 128
 	// maxMonthDay and maxMonthWeek are the last day and week that every month has.
 	maxMonthDay, maxMonthWeek = 28, 4
@@ -28,7 +28,8 @@ func expand(rule string, first time.Time) (starts []time.Time, canonical string,
 		return nil, "", err
 	}
 	canonical = option.RRuleString()
-	// The library gets wall times, because it leaves skipped and repeated hours to time.Date.
+	// Expand in wall clock time, because the library relies on time.Date, which is ambiguous around
+	// daylight saving changes.
 	option.Dtstart = wallOf(first)
 	until := option.Until
 	option.Until = time.Time{}
@@ -37,24 +38,24 @@ func expand(rule string, first time.Time) (starts []time.Time, canonical string,
 	}
 	series, err := rrule.NewRRule(*option)
 	if err != nil {
-		return nil, "", errRuleSyntax()
+		return nil, "", errInvalidRecurrence
 	}
 	next := series.Iterator()
 	for wall, ok := next(); ok && len(starts) <= maxDates; wall, ok = next() {
 		at, _ := instant(wall, first.Location())
 		if len(starts) == 0 && !at.Equal(first) {
-			return nil, "", entity.Errorf(entity.Invalid, "starts must match the recurrence rule; the next match is %s", wall.Format(localTime))
+			return nil, "", errRecurrenceStartMismatch.With(wall.Format(localTime))
 		}
 		if !until.IsZero() && at.After(until) {
 			break
 		}
 		if wall.Sub(option.Dtstart) > maxSeries {
-			return nil, "", errSeriesTooLong()
+			return nil, "", errRecurrenceTooLong.With(int(maxSeries / day))
 		}
 		starts = append(starts, at)
 	}
 	if len(starts) < 2 || len(starts) > maxDates {
-		return nil, "", errDateCount()
+		return nil, "", errInvalidRecurrenceCount.With(maxDates)
 	}
 	return starts, canonical, nil
 }
@@ -62,40 +63,40 @@ func expand(rule string, first time.Time) (starts []time.Time, canonical string,
 // parseRule parses an RRULE value, and rejects the rule parts that meetups do not support.
 func parseRule(rule string) (*rrule.ROption, error) {
 	if len(rule) > maxRuleBytes {
-		return nil, entity.Errorf(entity.TooLarge, "recurrence has at most %d bytes", maxRuleBytes)
+		return nil, entity.ErrFieldTooLarge.With("recurrence", maxRuleBytes)
 	}
 	rule = strings.ToUpper(rule)
-	if strings.Contains(rule, "DTSTART") { // The library would read its time zone from the disk.
-		return nil, errRuleSyntax()
+	if strings.Contains(rule, "DTSTART") { // The library would load DTSTART's time zone from disk.
+		return nil, errInvalidRecurrence
 	}
 	o, err := rrule.StrToROption(rule)
 	switch {
 	case err != nil, o.Freq < rrule.MONTHLY, o.Freq > rrule.DAILY,
 		len(slices.Concat(o.Bysetpos, o.Bymonth, o.Byyearday, o.Byweekno, o.Byhour, o.Byminute, o.Bysecond, o.Byeaster)) > 0:
-		return nil, errRuleSyntax()
+		return nil, errInvalidRecurrence
 	case o.Count < 0, (o.Count == 0) == o.Until.IsZero():
-		return nil, errDateCount()
+		return nil, errInvalidRecurrenceCount.With(maxDates)
 	case o.Count == 0 && !strings.Contains(rule, o.Until.Format(rrule.DateTimeFormat)):
-		return nil, entity.Errorf(entity.Invalid, "UNTIL must be a time in UTC, such as 20270630T220000Z")
+		return nil, entity.ErrFieldInvalid.With("recurrence", "must specify UNTIL in UTC, such as 20270630T220000Z")
 	case o.Interval > int(maxSeries/day):
-		return nil, errSeriesTooLong()
+		return nil, errRecurrenceTooLong.With(int(maxSeries / day))
 	}
 	return o, nil
 }
 
-// requireDateInEachPeriod rejects a rule that can leave a day, week or month without a date. This
-// bounds the work: the library cannot be interrupted, and searches for a match until the year 9999.
+// requireDateInEachPeriod rejects rules that can leave a day, week or month without a date. This limits
+// CPU time: the library cannot be interrupted, and would search for a match until the year 9999.
 func requireDateInEachPeriod(o *rrule.ROption) error {
 	monthly, days := o.Freq == rrule.MONTHLY, o.Bymonthday
 	inEveryMonth := func(n, last int) bool { return n == -1 || 1 <= n && n <= last }
 	for _, weekday := range o.Byweekday {
 		if valid := monthly && inEveryMonth(weekday.N(), maxMonthWeek) || o.Freq == rrule.WEEKLY && weekday.N() == 0; !valid {
-			return entity.Errorf(entity.Invalid, "BYDAY takes weekdays such as TU with FREQ=WEEKLY, and 1TU to 4TU or -1TU with FREQ=MONTHLY")
+			return entity.ErrFieldInvalid.With("recurrence", "must use BYDAY values such as TU with FREQ=WEEKLY, or 1TU to 4TU and -1TU with FREQ=MONTHLY")
 		}
 	}
 	if !monthly || len(o.Byweekday) > 0 {
 		if len(days) > 0 {
-			return entity.Errorf(entity.Invalid, "BYMONTHDAY needs FREQ=MONTHLY, without BYDAY")
+			return entity.ErrFieldInvalid.With("recurrence", "can use BYMONTHDAY only with FREQ=MONTHLY and without BYDAY")
 		}
 		return nil
 	}
@@ -103,19 +104,7 @@ func requireDateInEachPeriod(o *rrule.ROption) error {
 		days = []int{o.Dtstart.Day()}
 	}
 	if slices.ContainsFunc(days, func(n int) bool { return !inEveryMonth(n, maxMonthDay) }) {
-		return entity.Errorf(entity.Invalid, "the day of the month must be 1 to %d, or BYMONTHDAY=-1 for the last day", maxMonthDay)
+		return errInvalidRecurrenceDay.With(maxMonthDay)
 	}
 	return nil
-}
-
-func errRuleSyntax() error {
-	return entity.Errorf(entity.Invalid, `recurrence must be a rule such as "FREQ=MONTHLY;BYDAY=2TU;COUNT=6", with only FREQ (DAILY, WEEKLY or MONTHLY), INTERVAL, COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST`)
-}
-
-func errDateCount() error {
-	return entity.Errorf(entity.Invalid, "recurrence needs either COUNT or UNTIL, and must give 2 to %d dates", maxDates)
-}
-
-func errSeriesTooLong() error {
-	return entity.Errorf(entity.TooLarge, "the last date must be within %d days of the first", maxSeries/day)
 }

@@ -12,8 +12,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A tribe runs one command at a time, so seats are exact without more ado. An answer is in two rows, and counted in a third:
-// only enter and withdraw write them.
+// A tribe runs one command at a time, so seat counts need no locking. Each RSVP is stored in answers,
+// indexed in tickets and counted in tallies. putAnswer and withdraw keep the three consistent.
 var (
 	answers = entity.TableBy[pb.MeetupAnswerKey]()
 	tickets = entity.TableBy[pb.MeetupTicketKey]()
@@ -21,13 +21,15 @@ var (
 )
 
 const (
-	// maxWaiting bounds a waiting list, which is read to find somebody's place on it.
+	// maxWaiting limits the length of a waitlist, which is scanned to find a user's position.
 	maxWaiting = 1000
-	// maxAnswers bounds those of one member that a tribe has. They are withdrawn in the Step in which the member leaves.
+	// maxAnswers limits a member's RSVPs in one tribe, so that a single Step can delete them all when the
+	// member leaves.
 	maxAnswers = 120
-	// attendeeBatch is the number of people whom one Step seats or forgets.
+	// attendeeBatch limits the RSVPs that one Step promotes or deletes.
 	attendeeBatch = 100
-	// notifyBatch is the number of people whom one Step tells. Up to four entities are asked for each, and all their answers may be read.
+	// notifyBatch limits the attendees that one Step notifies. Each can cost four asks and a scan of their
+	// RSVPs.
 	notifyBatch = 30
 )
 
@@ -46,7 +48,7 @@ func answer(tx *entity.Tx, req *pb.AnswerMeetupRequest) (*pb.AnswerMeetupRespons
 		return nil, err
 	}
 	if old == nil && row != nil && answers.Count(tx, pb.MeetupAnswerByMember(me.Number)) >= maxAnswers {
-		return nil, entity.Errorf(entity.TooLarge, "you can have answered for at most %d dates in a tribe; take back an answer first", maxAnswers)
+		return nil, errTooManyRsvps.With(maxAnswers)
 	}
 	if !proto.Equal(row, old) {
 		d.withdraw(tx, me.Number)
@@ -59,12 +61,13 @@ func answer(tx *entity.Tx, req *pb.AnswerMeetupRequest) (*pb.AnswerMeetupRespons
 	}
 	own := d.attendance(tx, me.Number, maxWaiting)
 	if own != nil {
-		own.Code = "" // The reply is stored.
+		own.Code = "" // Responses are stored for retries, so leave out the secret.
 	}
 	return &pb.AnswerMeetupResponse{Mine: own}, nil
 }
 
-// answerable returns the date that an answer is for. People can give back a seat also if they may not read the meetup any more.
+// answerable validates an RSVP request and returns its date. Users can cancel an RSVP even if they can no
+// longer read the meetup.
 func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerMeetupRequest) (date, error) {
 	declines := req.State == 0 || req.State == pb.Attendance_NOT_GOING
 	g, stands := load(tx, req.Seq)
@@ -76,51 +79,53 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerMeetupRequest) (date
 	}
 	switch {
 	case !declines && req.State != pb.Attendance_GOING && req.State != pb.Attendance_MAYBE:
-		return date{}, entity.Errorf(entity.Invalid, "an answer is GOING, MAYBE or NOT_GOING")
+		return date{}, entity.ErrFieldInvalid.With("state", "must be GOING, MAYBE or NOT_GOING")
 	case req.Guests > 0 && req.State != pb.Attendance_GOING:
-		return date{}, entity.Errorf(entity.Invalid, "only somebody who is going can bring guests")
+		return date{}, entity.ErrFieldInvalid.With("guests", "must be 0 unless state is GOING")
 	case !declines && conversation.Of(tx).Frozen:
-		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
+		return date{}, errRSVPTribeDissolved
 	case !declines && !g.mayAttend(tx, conversation.NewReader(tx, tx.Caller())):
-		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this meetup")
+		return date{}, errRSVPDenied
 	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayReceiveAddress(tx, conversation.Name(tx, g.Organiser)):
-		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
-	case req.State == 0: // Also for what is over: it is their own record.
+		return date{}, errRSVPUnderage
+	case req.State == 0: // Users can delete their RSVP even for a past date.
 		return g.date(req.Date)
 	}
 	return g.upcomingDate(tx, req.Date)
 }
 
-// mayAttend reports whether somebody who reads a meetup may also come. A moderator reads it past a block, to moderate it.
+// mayAttend reports whether a user who can read the meetup may also attend. Moderators can read a meetup
+// despite a block, but cannot attend it.
 func (g meetup) mayAttend(v entity.Viewer, reader *conversation.Reader) bool {
 	return reader.CanSeeUser(conversation.Name(v, g.Organiser))
 }
 
-// decide returns what somebody gets who has an answer, or none, and gives a new one. It is nil if they take it back.
+// decide returns the RSVP that results from applying req to old, which may be nil. It returns nil if the
+// RSVP is withdrawn.
 func (d date) decide(tx *entity.Tx, old *pb.MeetupAnswer, req *pb.AnswerMeetupRequest) (*pb.MeetupAnswer, error) {
 	switch {
 	case old.GetState() == pb.Attendance_REMOVED_BY_ORGANISER:
-		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
-	case old.GetArrived() && d.isUpcoming(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless it was moved away since.
+		return nil, errRemovedFromMeetup
+	case old.GetArrived() && d.isUpcoming(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless the date was postponed after check-in.
 		(req.State != old.State || req.Guests != old.Guests):
-		return nil, entity.Errorf(entity.Denied, "you have been checked in, so your answer stays")
+		return nil, errAlreadyCheckedIn
 	case req.State == 0:
 		return nil, nil
 	case req.Guests > max(d.of.Guests, old.GetGuests()):
-		return nil, entity.Errorf(entity.TooLarge, "you can bring at most %d guests", d.of.Guests)
+		return nil, errTooManyGuests.With(d.of.Guests)
 	}
 	row, t := &pb.MeetupAnswer{State: req.State, Guests: req.Guests, Unlisted: req.Unlisted}, d.tally(tx)
 	switch was := old.GetState(); {
 	case was == pb.Attendance_GOING && req.State == was && req.Guests > old.Guests && (t.Waiting > 0 || !d.hasRoom(t, req.Guests-old.Guests)):
-		return nil, entity.Errorf(entity.Conflict, "there is no room for more guests; you keep what you have")
+		return nil, errNoSeatsForGuests
 	case was == pb.Attendance_WAITING && req.Guests > old.Guests && t.Waiting > 1:
-		return nil, entity.Errorf(entity.Conflict, "more guests would overtake others who wait; to bring them, take back your answer and wait again")
+		return nil, errWaitlistGuestsLocked
 	case was == req.State, was == pb.Attendance_WAITING && req.State == pb.Attendance_GOING:
 		row.State, row.Ticket, row.Arrived = was, old.Ticket, old.Arrived
 	case req.State != pb.Attendance_GOING, t.Waiting == 0 && d.hasRoom(t, 1+req.Guests):
 	case t.Waiting == 0 && t.Going == d.of.Seats && tx.Mutant(mutant.SeatTwice):
 	case t.Waiting >= maxWaiting:
-		return nil, entity.Errorf(entity.TooLarge, "all seats are taken, and %d people are waiting", maxWaiting)
+		return nil, errWaitlistFull.With(maxWaiting)
 	default:
 		row.State = pb.Attendance_WAITING
 	}
@@ -131,7 +136,8 @@ func (d date) hasRoom(t *pb.MeetupTally, people uint32) bool {
 	return d.of.Seats == 0 || t.Going+people <= d.of.Seats
 }
 
-// promoteWaitlist gives free seats to those who wait, in their order, but to at most so many. It returns how many more it could have seated.
+// promoteWaitlist assigns free seats to waitlisted users in order. most is the budget of promotions, and
+// left is the unused part.
 func (d date) promoteWaitlist(tx *entity.Tx, most int) (left int) {
 	for ; most > 0 && d.isUpcoming(tx) && d.tally(tx).Waiting > 0; most-- {
 		member := d.firstWaiting(tx)
@@ -155,7 +161,8 @@ func (d date) firstWaiting(v entity.Viewer) uint32 {
 	return 0
 }
 
-// putAnswer stores the answer of a member who has none. Without a ticket it gets the next. It does nothing for nil.
+// putAnswer stores an RSVP for a member who has none, and assigns the next ticket number if row lacks one.
+// It does nothing if row is nil.
 func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.MeetupAnswer) {
 	if row == nil {
 		return
@@ -171,7 +178,7 @@ func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.MeetupAnswer) {
 	tickets.Put(tx, d.ticketKey(row.State, row.Ticket), &pb.MeetupTicket{Member: member})
 }
 
-// withdraw deletes the answer of a member, if they have one.
+// withdraw deletes a member's RSVP, if any.
 func (d date) withdraw(tx *entity.Tx, member uint32) {
 	row := d.answerOf(tx, member)
 	if row == nil {
@@ -184,7 +191,7 @@ func (d date) withdraw(tx *entity.Tx, member uint32) {
 	tickets.Delete(tx, d.ticketKey(row.State, row.Ticket))
 }
 
-// count adds an answer to a tally. If by is -1, it removes it.
+// count adds an RSVP to a tally if by is 1, or subtracts it if by is -1.
 func count(t *pb.MeetupTally, row *pb.MeetupAnswer, by int) {
 	switch party := uint32(by) * (1 + row.Guests); row.State {
 	case pb.Attendance_GOING:
@@ -198,7 +205,7 @@ func count(t *pb.MeetupTally, row *pb.MeetupAnswer, by int) {
 	}
 }
 
-// signal tells the devices of some members to get the meetup again.
+// signal sends AttendanceChanged to the given members.
 func (d date) signal(tx *entity.Tx, members ...uint32) {
 	var users []uint64
 	for i, number := range members {
@@ -211,7 +218,7 @@ func (d date) signal(tx *entity.Tx, members ...uint32) {
 	}
 }
 
-// attendance returns what a member is to a date, or nil. It looks for their place among so many who wait.
+// attendance returns a member's RSVP, or nil. It scans up to places waitlist entries for their position.
 func (d date) attendance(v entity.Viewer, member uint32, places uint32) *pb.Attendance {
 	row := d.answerOf(v, member)
 	if row == nil {
@@ -222,7 +229,7 @@ func (d date) attendance(v entity.Viewer, member uint32, places uint32) *pb.Atte
 	case row.State == pb.Attendance_GOING && d.isUpcoming(v):
 		own.Code = d.code(v, row.Ticket, member)
 	case row.State != pb.Attendance_WAITING:
-	case row.Ticket == t.LastTicket: // As for everybody in a rush.
+	case row.Ticket == t.LastTicket: // Fast path: the newest ticket is last on the waitlist.
 		own.Place = t.Waiting
 	default:
 		own.Place = d.placeOf(v, row.Ticket, places)
@@ -246,7 +253,7 @@ func (d date) answerOf(v entity.Viewer, member uint32) *pb.MeetupAnswer {
 	return row
 }
 
-// tally returns a row that must not be changed.
+// tally returns the date's RSVP counts. The caller must not modify the result.
 func (d date) tally(v entity.Viewer) *pb.MeetupTally {
 	t, _ := tallies.Get(v, d.tallyKey())
 	return cmp.Or(t, &pb.MeetupTally{})
@@ -268,7 +275,7 @@ func (d date) withState(state pb.Attendance_State) pb.Prefix[pb.MeetupTicketKey]
 	return pb.MeetupTicketBySeqDateState(d.of.seq, d.number, uint32(state))
 }
 
-// mayCome reports whether somebody with an answer wants to hear of the date.
+// mayCome reports whether a user with this RSVP state might attend, and so should receive updates.
 func mayCome(state pb.Attendance_State) bool {
 	return state == pb.Attendance_GOING || state == pb.Attendance_WAITING || state == pb.Attendance_MAYBE
 }

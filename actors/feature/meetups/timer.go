@@ -10,19 +10,21 @@ import (
 	"kith/actors/policy"
 )
 
-// A meetup has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
+// Each meetup has one timer. Pending work is derived from the rows and the current time, so it is safe for
+// the timer to fire early, late or twice.
 
 var attendanceTTL = policy.NewDuration("attendance_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-	About: "is how long a tribe remembers who has answered for a meetup and where exactly it was, after its end. 30 d: enough to share photos and costs."})
+	About: "is how long a meetup's RSVPs and exact address are kept after it ends. The default of 30 days leaves time to share photos and split costs."})
 
-// stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
+// stageTimes returns the times at which d reaches DAY_BEFORE, HOUR_BEFORE and OVER. DAY_BEFORE uses local
+// time, so it can be 23 or 25 hours before the start.
 func stageTimes(d *pb.Meetup_Date, zone *time.Location) []time.Time {
 	starts := time.UnixMilli(d.StartsAt).In(zone)
 	dayBefore, _ := instant(wallOf(starts).Add(-day), zone)
 	return []time.Time{dayBefore, starts.Add(-time.Hour), time.UnixMilli(d.EndsAt)}
 }
 
-// stageAt returns the stage up to OVER that a date has at a time.
+// stageAt returns d's stage at the given time. It never returns FORGOTTEN.
 func stageAt(now time.Time, d *pb.Meetup_Date, zone *time.Location) (stage pb.Meetup_Date_Stage) {
 	for _, at := range stageTimes(d, zone) {
 		if !now.Before(at) {
@@ -34,7 +36,7 @@ func stageAt(now time.Time, d *pb.Meetup_Date, zone *time.Location) (stage pb.Me
 
 func (g meetup) timer() entity.Key { return pb.MeetupKey{Seq: g.seq}.AppendTo(nil) }
 
-// scheduleTick leaves it to another Step to settle a meetup.
+// scheduleTick makes the meetup's timer fire immediately, so that runDue runs in a separate Step.
 func (g meetup) scheduleTick(tx *entity.Tx) {
 	tx.TellAtAnonymous(g.timer(), tx.Now(), &pb.TickMeetupRequest{Seq: g.seq})
 }
@@ -46,7 +48,8 @@ func tick(tx *entity.Tx, req *pb.TickMeetupRequest) (*pb.TickMeetupResponse, err
 	return &pb.TickMeetupResponse{}, nil
 }
 
-// runDue does what is due, stores the meetup and sets its timer. It reports whether a date has ended, or is to come again.
+// runDue sends due reminders, fills free seats and deletes expired RSVPs. It then stores the meetup and
+// resets its timer. It reports whether any date entered or left the OVER stage.
 func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 	zone, left := entity.Zone(g.Zone), attendeeBatch
 	row, next := &pb.OpenMeetup{Organiser: g.Organiser}, time.Time{}
@@ -79,7 +82,8 @@ func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 	return turned
 }
 
-// dueAt returns when a date reaches its next stage. One that was called off is only forgotten, which does not wait for its end.
+// dueAt returns when the date reaches its next stage. For a canceled date, that is when its RSVPs expire,
+// which can be before its scheduled end.
 func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 	switch {
 	case d.Cancelled:
@@ -90,14 +94,14 @@ func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 	return stageTimes(d.Meetup_Date, zone)[d.Stage]
 }
 
-// advance brings a date to its stage, and reports whether it has ended by that, or is to come again. After a pause of the server only the latest
-// reminder is sent, and none when the date has begun.
+// advance updates the date's stage, sends any due reminder, and reports whether the date entered or left
+// OVER. After downtime, it sends only the latest reminder, and none if the date has started.
 func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 	was := d.Stage
 	switch d.Stage = stageAt(tx.Now(), d.Meetup_Date, zone); {
 	case d.Cancelled:
 	case d.Stage <= was:
-		return d.Stage < was && was == pb.Meetup_Date_OVER // The clock was ahead.
+		return d.Stage < was && was == pb.Meetup_Date_OVER // The clock was set back.
 	case d.Stage == pb.Meetup_Date_OVER:
 		return true
 	case d.StartsAt <= tx.Now().UnixMilli(), d.isCancelled(tx):
@@ -109,7 +113,8 @@ func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 	return false
 }
 
-// forget deletes at most so many answers, and returns how many more it could have.
+// forget deletes the date's RSVPs, and marks it FORGOTTEN once none remain. most is the budget of
+// deletions, and left is the unused part.
 func (d date) forget(tx *entity.Tx, most int) (left int) {
 	var members []uint32
 	for _, ticket := range tickets.Scan(tx, pb.MeetupTicketBySeqDate(d.of.seq, d.number)) {
@@ -128,19 +133,21 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 	return most - len(members)
 }
 
-// notifyAttendees begins to tell all who may come on some dates, each only of their earliest.
+// notifyAttendees starts notifying the attendees of the given dates in batches. Each user is notified
+// once, about their earliest date.
 func (g meetup) notifyAttendees(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
 	g.walk(tx, &pb.NotifyAttendeesRequest{Why: why}, dates)
 }
 
-// removeNonReaders begins to withdraw the answers of those who may not read the meetup any more. Nobody is told.
+// removeNonReaders starts deleting the RSVPs of users who can no longer read the meetup, without notifying
+// them.
 func (g meetup) removeNonReaders(tx *entity.Tx) {
 	g.walk(tx, &pb.NotifyAttendeesRequest{Unseat: true}, g.upcoming(tx))
 }
 
 func (g meetup) walk(tx *entity.Tx, req *pb.NotifyAttendeesRequest, dates []uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
-	if slices.Reverse(dates); len(dates) > 0 { // So the earlier dates are always among those that are left.
+	if slices.Reverse(dates); len(dates) > 0 { // Latest first, so notifyPage can skip users who also have an earlier date.
 		req.Seq, req.Dates = g.seq, dates
 		tx.Continue(req)
 	}
@@ -157,7 +164,7 @@ func notifyPage(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (*pb.NotifyAttend
 	}
 	members, next := d.page(tx, req)
 	switch {
-	case req.Why == pb.PostNotice_CANCELLED: // Also who may not read it any more must not come in vain.
+	case req.Why == pb.PostNotice_CANCELLED: // Notify even users who lost access, so that they do not show up.
 	case !d.isUpcoming(tx) || !conversation.MessageExists(tx, g.seq):
 		members = nil
 	case req.Unseat:
@@ -177,22 +184,23 @@ func notifyPage(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (*pb.NotifyAttend
 		tx.TellAt(walkOf(next), tx.Soon(), next)
 	case req.Unseat:
 		tx.TellAtAnonymous(walkOf(next), tx.Soon(), next)
-	default: // Each of the others happens once to a date.
+	default: // Other notices are sent once per date, so they need no deduplication.
 		tx.Continue(next)
 	}
 	return &pb.NotifyAttendeesResponse{}, nil
 }
 
-// walkOf returns the key of a walk that an organiser can begin at will. A later one with the same reason and dates replaces it.
+// walkOf returns the timer key for an attendee scan that the organizer can trigger repeatedly. A new scan
+// with the same reason and dates replaces the pending one.
 func walkOf(req *pb.NotifyAttendeesRequest) entity.Key {
 	dates := uint64(0)
 	for _, number := range req.Dates {
-		dates |= 1 << number // There are at most 53.
+		dates |= 1 << number // maxDates fits in 64 bits.
 	}
 	return entity.Key(nil).U64(req.Seq).U32(uint32(req.Why)).U64(dates)
 }
 
-// page returns the next members whom a request concerns, and the request for those after them.
+// page returns the next batch of members affected by req, and the request for the following batch.
 func (d date) page(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (members []*pb.Member, next *pb.NotifyAttendeesRequest) {
 	next = &pb.NotifyAttendeesRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
@@ -209,7 +217,7 @@ func (d date) page(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (members []*pb
 	return members, next
 }
 
-// keepReaders withdraws the answers of those among some members who may not read the meetup.
+// keepReaders deletes the RSVPs of any of the members who cannot read the meetup.
 func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
 	readers := conversation.FilterReaders(tx, d.of.seq, members)
 	for _, m := range members {

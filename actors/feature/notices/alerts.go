@@ -9,23 +9,27 @@ import (
 	"kith/actors/user"
 )
 
-// What is new alerts at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes again.
+// A new notice alerts immediately. Repeated activity on an unread or withdrawn notice is throttled.
 //
-// But others decide what a notice says, and could make it seem new again and again. So alerts are also counted in a row of their own,
-// which only the user can empty: by looking, or by blocking. Beyond its limits a notice is silent.
+// An attacker could bypass that throttle by making notices look new, so alerts are also counted in a
+// separate row. Only the user can reset the count, by reading the notices or blocking the sender. Over the
+// limit, notices are stored without an alert.
 
 var unseenAlerts = entity.OneRow[pb.UnseenAlerts]()
 
 const (
-	// alertInterval is the time after which an unread notice alerts again, and meetupAlertInterval that of a meetup, which may begin soon.
+	// The minimum time between alerts for one unread notice. It is shorter for meetups, which may start
+	// soon.
 	alertInterval, meetupAlertInterval = time.Hour, 15 * time.Minute
-	// alertWindow is how long an alert counts.
+	// alertWindow is how long an alert counts toward the limits.
 	alertWindow = 12 * time.Hour
-	// These bound the alerts of one kind in a night: by one person in one place, in one place, and in all.
+	// Limits on the alerts of one kind within alertWindow: per sender in one tribe or page, per tribe or
+	// page, and in total.
 	maxAlertsPerSender, maxAlertsPerSource, maxAlerts = 3, 12, 50
 )
 
-// alertTime returns when a new cause may alert. old is the notice that it joins, or nil.
+// alertTime returns the earliest time, in Unix milliseconds, at which a new cause may alert. old is the
+// existing notice, or nil.
 func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 	if !old.GetUnread() && !old.GetWithdrawn() || why != old.Why && outranks(why, old) {
 		return now.UnixMilli()
@@ -35,7 +39,7 @@ func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 		wait = meetupAlertInterval
 	}
 	switch left := time.UnixMilli(old.AlertAt).Sub(now); {
-	case left.Abs() > wait: // If it is that far ahead, the clock was wrong.
+	case left.Abs() > wait: // Long past, or so far ahead that the clock must have been wrong.
 		return now.UnixMilli()
 	case left > 0:
 		return old.AlertAt
@@ -43,7 +47,8 @@ func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 	return old.AlertAt + wait.Milliseconds()
 }
 
-// outranks reports whether a reason says more than an unread notice with another one.
+// outranks reports whether why is important enough to alert immediately, although the notice old already
+// exists.
 func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	if old.Date != 0 {
 		return why == pb.PostNotice_CANCELLED || why == pb.PostNotice_SEATED || why == pb.PostNotice_REMOVED_BY_ORGANISER
@@ -51,13 +56,14 @@ func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	return why > old.Why && !old.Withdrawn
 }
 
-// spendAlert counts an alert for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
+// spendAlert reports whether the rate limits allow an alert for cause, and records it if so. anew is true
+// if the notice was previously withdrawn.
 func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
 	ring, most := &pb.UnseenAlerts_Alert{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
 	switch why := cause.Why; {
-	case why == pb.PostNotice_REPLIED: // Both may be muted, so they do not count against mentions.
+	case why == pb.PostNotice_REPLIED: // Comments and replies can be muted, so they share a limit separate from mentions.
 		ring.Why = pb.PostNotice_COMMENTED
-	case (why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_REPORTED) && !anew, why == pb.PostNotice_REMOVAL_REQUESTED, // A second one says nothing new.
+	case (why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_REPORTED) && !anew, why == pb.PostNotice_REMOVAL_REQUESTED, // One alert is enough.
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
 	}
@@ -75,9 +81,9 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 		}
 	}
 	switch friend := isPersonal(cause.Why) && user.IsClose(tx, tx.Caller()); {
-	case byOne >= maxAlertsPerSender && n.Date == 0: // A date may have to be moved more often.
+	case byOne >= maxAlertsPerSender && n.Date == 0: // Meetups are exempt, because a date can change several times.
 		return false
-	case friend && all < 2*maxAlerts: // Strangers cannot use up the alerts of friends.
+	case friend && all < 2*maxAlerts: // Friends have a higher limit that strangers cannot exhaust.
 	case here >= most || all >= maxAlerts:
 		return false
 	}
@@ -85,7 +91,8 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 	return true
 }
 
-// acknowledge returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one alerts at once.
+// acknowledge resets the rate limit for a tribe notice that the user has read or resolved, so that the
+// next one alerts immediately. It returns an updated copy of n.
 func acknowledge(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
 	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
 	n = n.CloneVT()

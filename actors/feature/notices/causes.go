@@ -9,11 +9,13 @@ import (
 	"kith/actors/user"
 )
 
-// maxCauses bounds the causes that a notice remembers: it is withdrawn when these are gone.
+// maxCauses limits the causes stored per notice. The notice is withdrawn once all stored causes are
+// withdrawn.
 const maxCauses = 8
 
-// blockStops reports whether a block stops a kind of notice. Not so reports and removal requests: their silence would tell who has made them.
-// And not so what guests must know, or they would come in vain.
+// blockStops reports whether blocking the sender suppresses this kind of notice. Reports and removal
+// requests are never suppressed, because a missing notice would reveal their anonymous sender. Neither are
+// essential meetup updates, such as cancellations.
 func blockStops(why pb.PostNotice_Why) bool {
 	return isPersonal(why) || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_DISSOLVED
 }
@@ -26,15 +28,16 @@ func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest, by string) *pb.PostNot
 	return cause
 }
 
-// userHash returns what stands for somebody in the user's notices; it is never 0. It has only 16 bits, and others for each user,
-// because it outlasts the erasure of that person. If two have the same, a block of one withdraws the notices of both.
+// userHash returns a nonzero hash that represents person in this user's notices. It has only 16 bits and
+// differs per recipient, because it is kept after person's account is erased. On a collision, blocking
+// either user withdraws the notices of both.
 func userHash(tx *entity.Tx, person string) uint32 {
 	account, _ := user.Accounts.Get(tx)
 	return 1 + uint32(binary.BigEndian.Uint16(tx.KeyedHash("cause of a notice", account.GetUserId(), person)))
 }
 
-// add gives a notice one more cause. Without room it takes the place of the oldest one of the same person, so that their flood
-// leaves those of others.
+// add appends a cause to a notice. If the notice is full, it evicts the same sender's oldest cause if
+// possible, so that one sender cannot push out everyone else's.
 func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	row.Causes = slices.DeleteFunc(row.Causes, func(c *pb.PostNotice_Cause) bool {
 		return c.Why == cause.Why && c.Comment == cause.Comment && c.Mark == cause.Mark
@@ -47,7 +50,7 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	applyTopCause(row)
 }
 
-// onPersonBlocked withdraws what somebody has caused, and nothing else.
+// onPersonBlocked removes the blocked user's causes and alerts from the user's notices.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	mark := userHash(tx, who.UserId)
 	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.Mark == mark })
@@ -57,7 +60,8 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	return nil
 }
 
-// withdraw takes some causes from a notice, which may be nil. With the last one the notice is withdrawn.
+// withdraw removes the causes that match gone from old, which may be nil. If no causes remain, the notice
+// is marked as withdrawn.
 func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause) bool) {
 	if !slices.ContainsFunc(old.GetCauses(), gone) {
 		return
@@ -72,7 +76,8 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 	emit(tx, forClient(row))
 }
 
-// applyTopCause lets a notice say its weightiest cause: a mention says more than a comment.
+// applyTopCause sets a notice's Why and Comment from its most important cause. For example, a mention
+// takes priority over a comment.
 func applyTopCause(row *pb.PostNotice) {
 	row.Why = pb.PostNotice_WHY_UNSPECIFIED
 	for _, c := range row.Causes {

@@ -24,11 +24,12 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 }}
 
 var _ = policy.NewDuration("activity_ttl", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
-	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
+	About: "is how long a notice, such as a reply or mention, stays in a user's activity list."})
 
 const (
-	// maxNotices bounds those of one person, and maxPerSource those that anybody can cause in one tribe or page, so that a
-	// flood there leaves the others. The oldest one makes room.
+	// maxNotices limits a user's notices. maxPerSource limits the comment, mention and removal notices
+	// from one tribe or page, so that a flood there cannot evict all other notices. The oldest are evicted
+	// first.
 	maxNotices, maxPerSource = 100, 30
 )
 
@@ -43,7 +44,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 		if old != nil && req.Seq == 0 && (tx.Caller().Ref() == tx.Self() || !old.Unread && !old.Withdrawn) {
 			old = acknowledge(tx, old)
 		}
-		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool { // With a post go its comments.
+		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool { // Withdrawing a post also withdraws its comments.
 			return (req.Comment == 0 || c.Comment == req.Comment) && (req.Seq == 0 || isPersonal(c.Why))
 		})
 	case blockStops(req.Why) && user.HasBlocked(tx, tx.Person(by)):
@@ -57,13 +58,13 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	return &pb.NotifyOfPostResponse{}, nil
 }
 
-// isPersonal reports whether a notice is a word from somebody. What happens to a meetup or a tribe is none, and a removal request names nobody.
+// isPersonal reports whether why is a comment, reply or mention.
 func isPersonal(why pb.PostNotice_Why) bool { return why <= pb.PostNotice_MENTIONED }
 
-// renew completes a new notice, which takes the place of an old one. That may be nil.
+// renew fills in row, which replaces the notice old (possibly nil), and schedules its alert.
 func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	row.At, row.Unread, row.AlertAt = tx.Now().UnixMilli(), true, old.GetAlertAt()
-	if old.GetUnread() && row.Date == 0 { // Of a date only the latest is true.
+	if old.GetUnread() && row.Date == 0 { // For a meetup date, the latest cause supersedes earlier ones.
 		row.Causes = slices.Clone(old.Causes)
 	}
 	add(row, cause)
@@ -73,7 +74,8 @@ func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	}
 }
 
-// evictOldest deletes the notices that are too many. Withdrawn ones have room of their own, or a flood of them would push out the others unseen.
+// evictOldest deletes the oldest notices over the limits. Withdrawn notices have a separate limit, so that
+// they cannot evict visible notices.
 func evictOldest(tx *entity.Tx, place uint64) {
 	trim := func(prefix pb.Prefix[pb.PostNoticeKey], most int, counts func(*pb.PostNotice) bool) {
 		rows := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
@@ -104,7 +106,7 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 	tx.EmitAnonymous(event)
 }
 
-// forClient returns a notice as clients get it.
+// forClient returns a copy of a notice without its internal fields.
 func forClient(row *pb.PostNotice) *pb.PostNotice {
 	row = row.CloneVT()
 	row.Causes, row.AlertAt = nil, 0

@@ -9,11 +9,11 @@ import (
 	"kith/actors/user"
 )
 
-// countInterval is the shortest time between two numbers that a page tells its owner. 3 s: each of them
-// writes a few rows and is sent to everybody who looks at the owner, however many people follow them.
+// countInterval is the minimum time between follower count updates. Each update writes several rows and is
+// sent to everyone watching the owner's card, so updates are batched.
 const countInterval = 3 * time.Second
 
-// changed makes the page count at the end of the current period.
+// changed schedules a count update for the end of the current countInterval.
 func changed(tx *entity.Tx) {
 	tx.TellAt(nil, tx.Now().Truncate(countInterval).Add(countInterval), &pb.CountFollowersRequest{})
 }
@@ -24,7 +24,7 @@ func count(tx *entity.Tx, _ *pb.CountFollowersRequest) (*pb.CountFollowersRespon
 		return &pb.CountFollowersResponse{}, nil // The owner was erased.
 	}
 	tx.Tell(entity.User(tx.Self().Tenant, info.GetPageOf()), &pb.FollowersCountedRequest{
-		Followers: info.GetMembers() - 1, // The owner is a member, too.
+		Followers: info.GetMembers() - 1, // Exclude the owner.
 		Requests:  uint32(pendingCount(tx)),
 	})
 	return &pb.CountFollowersResponse{}, nil
@@ -40,7 +40,7 @@ func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCount
 	return &pb.FollowersCountedResponse{}, nil
 }
 
-// onDialogJoined and onDialogLeft run on the follower.
+// onDialogJoined adds a newly followed page to the user's following list.
 func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	key := pb.FollowedPersonKey{Conversation: said.ConversationId}
 	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || user.Followed.Has(tx, key) {
@@ -65,10 +65,10 @@ func onDialogLeft(tx *entity.Tx, said *pb.DialogLeft) error {
 	return nil
 }
 
-// check compares the number of people whom the user follows with their list.
+// check verifies that the user's following count matches their following list.
 func check(v *entity.View, report func(sentence string)) {
 	row, _ := user.FollowCounts.Get(v)
 	if uint32(user.Followed.Count(v, nil)) != row.GetFollowed() {
-		report("the number of people whom the user follows differs from their list")
+		report("the following count does not match the following list")
 	}
 }

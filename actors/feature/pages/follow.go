@@ -10,14 +10,14 @@ import (
 
 var (
 	maxFollowers = policy.NewInt("max_followers", 5_000_000, policy.Setting[int]{Unit: "people", Min: 1, Max: 10_000_000,
-		About: "bounds the followers of one person. 5,000,000: each of them needs a few small rows, and a post is one row for all of them."})
+		About: "limits the number of followers per user. Each follower uses a few small rows, and a post is stored only once for all of them."})
 	maxRequests = policy.NewInt("max_follow_requests", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 5000,
-		About: "bounds the people who wait for one person to let them follow. More of their requests do not arrive. 1,000: nobody reads longer lists."})
+		About: "limits the number of pending requests to follow one user. Further requests are silently dropped."})
 )
 
 var (
 	accessRows       = entity.TableBy[pb.PageAccessKey]()
-	pendingFollowers = entity.TableBy[pb.PendingFollowerKey]() // has those whose request the owner hears of
+	pendingFollowers = entity.TableBy[pb.PendingFollowerKey]() // requests that are visible to the owner
 	blockCounts      = entity.OneRow[pb.PageBlockCount]()
 )
 
@@ -25,10 +25,10 @@ func accessKey(v entity.Viewer, id string) pb.PageAccessKey {
 	return pb.PageAccessKey{User: entity.UserNumber(v.Self().Tenant, id)}
 }
 
-// isRequestVisible reports whether the owner of the page hears of somebody's request.
+// isRequestVisible reports whether access has a follow request that the page's owner can see.
 func isRequestVisible(access *pb.PageAccess) bool { return access.GetAsked() && !access.GetQuiet() }
 
-// putAccess stores what has become of somebody, and updates the owner's list of requests.
+// putAccess stores a user's access row, and updates the owner's list of pending requests to match.
 func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	key := accessKey(tx, id)
 	switch waits := pendingFollowers.Has(tx, pb.PendingFollowerKey(key)); {
@@ -50,8 +50,8 @@ func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	}
 }
 
-// trace makes this page known to somebody who may have no other row that names it, so that it forgets
-// them when they are erased.
+// trace records this page as a data location on a user's entity, so that erasing the user also deletes
+// their rows here.
 func trace(tx *entity.Tx, id string) {
 	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LinkPageRequest{UserId: id, ConversationId: tx.Self().ID})
 }
@@ -72,7 +72,8 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	if _, here := conversation.Member(tx, me); here {
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, nil
 	}
-	// A block can come between the question and this Step. Then the question is another one, too.
+	// A block can arrive between the ask and the rerun of this Step. Including the block count in the
+	// request invalidates the stale reply.
 	since, _ := blockCounts.Get(tx)
 	said, err := entity.Ask[*pb.CheckPageAccessResponse](tx, &pb.CheckPageAccessRequest{UserId: req.UserId, ConversationId: req.ConversationId, Generation: since.GetCount()})
 	access := accessRows.Edit(tx, accessKey(tx, me))
@@ -80,7 +81,7 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	case err != nil:
 		return nil, err
 	case said.Avoids:
-		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them to follow them")
+		return nil, errCannotFollowBlockedUser
 	case said.Follows && !access.Refused:
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, admit(tx, req.UserId, me)
 	}
@@ -97,34 +98,35 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	}
 	access.Asked, access.Quiet = true, !arrives
 	putAccess(tx, me, access)
-	return &pb.FollowResponse{}, nil // The reply does not say whether the request arrives.
+	return &pb.FollowResponse{}, nil // Do not reveal whether the request was delivered.
 }
 
-// spend takes a request from the caller's daily quota. One that does not arrive counts, too, so that nothing shows it.
+// spend charges a follow request to the caller's daily quota. Dropped requests are also charged, so that
+// the quota does not reveal them.
 func spend(tx *entity.Tx) error {
 	may, err := entity.Ask[*pb.MayRequestResponse](tx, &pb.MayRequestRequest{})
 	switch {
 	case err != nil:
 		return err
 	case !may.Yes:
-		return entity.Errorf(entity.TooLarge, "you have asked many people who do not know you; try again tomorrow")
+		return errDailyFollowRequestLimitReached
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.CountRequestRequest{})
 	return nil
 }
 
-// pendingCount returns the number of requests that the owner hears of.
+// pendingCount returns the number of follow requests that are visible to the owner.
 func pendingCount(tx *entity.Tx) int {
 	return pendingFollowers.Count(tx, nil)
 }
 
-// admit lets somebody follow the owner of this page.
+// admit makes the user id a follower, creating the page if necessary.
 func admit(tx *entity.Tx, owner, id string) error {
 	if err := create(tx, owner); err != nil {
 		return err
 	}
-	if most := maxFollowers.Of(tx); int(conversation.Of(tx).GetMembers()) > most { // The owner is a member, too.
-		return entity.Errorf(entity.TooLarge, "a person can have at most %d followers", most)
+	if most := maxFollowers.Of(tx); int(conversation.Of(tx).GetMembers()) > most { // The member count includes the owner.
+		return errTooManyFollowers.With(most)
 	}
 	access := accessRows.Edit(tx, accessKey(tx, id))
 	access.Asked, access.Refused = false, false
@@ -134,8 +136,8 @@ func admit(tx *entity.Tx, owner, id string) error {
 	return err
 }
 
-// dropFollower ends somebody's membership and reports whether they were a follower. The event does not
-// name them.
+// dropFollower removes a user from the page, and reports whether they were a follower. The emitted event
+// does not identify them.
 func dropFollower(tx *entity.Tx, id string) bool {
 	_, here := conversation.Member(tx, id)
 	if here {
@@ -152,7 +154,7 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 	me := tx.Caller().User
 	left, key := dropFollower(tx, me), accessKey(tx, me)
 	if !left && !accessRows.Has(tx, key) {
-		trace(tx, me) // The page remembers this request.
+		trace(tx, me) // The page stores this call's request ID, which erasure must find.
 	}
 	access := accessRows.Edit(tx, key)
 	access.Asked = false
@@ -160,7 +162,8 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 	return &pb.UnfollowResponse{}, nil
 }
 
-// checkAccess runs on the person whom somebody wants to follow.
+// checkAccess evaluates the page owner's privacy settings for the caller. It runs on the owner's user
+// entity.
 func checkAccess(v *entity.View, req *pb.CheckPageAccessRequest) (*pb.CheckPageAccessResponse, error) {
 	who, err := visitor(v, req.UserId, req.ConversationId)
 	if err != nil {
@@ -182,11 +185,11 @@ func hasBlocked(v *entity.View, req *pb.HasBlockedRequest) (*pb.HasBlockedRespon
 	return &pb.HasBlockedResponse{Yes: user.HasBlocked(v, v.Person(req.UserId))}, nil
 }
 
-// requireOwn returns an error if the caller, on whose page this runs, has none yet, or names
-// themselves.
+// requireOwn returns an error if the caller has no page yet, or if other is not a valid ID of another
+// user.
 func requireOwn(tx *entity.Tx, other string) error {
-	if conversation.Of(tx).GetPageOf() != tx.Caller().User { // There is none, or it was that of an erased person.
-		return entity.Errorf(entity.NotFound, "nobody follows you or has asked for it")
+	if conversation.Of(tx).GetPageOf() != tx.Caller().User { // The page does not exist, or belonged to an erased user.
+		return errNoFollowers
 	}
 	_, err := user.RequireOther(tx, other)
 	return err
@@ -201,7 +204,7 @@ func accept(tx *entity.Tx, req *pb.AcceptFollowerRequest) (*pb.AcceptFollowerRes
 	case here:
 		return &pb.AcceptFollowerResponse{}, nil
 	case !isRequestVisible(access):
-		return nil, entity.Errorf(entity.NotFound, "there is no request from this person; they may have withdrawn it")
+		return nil, user.ErrRequestNotFound
 	}
 	return &pb.AcceptFollowerResponse{}, admit(tx, tx.Caller().User, req.UserId)
 }
@@ -230,7 +233,7 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 	return &pb.RemoveFollowerResponse{}, nil
 }
 
-// onPersonBlocked tells the pages of both people, whether they exist or not.
+// onPersonBlocked applies a block to both users' pages, even if the pages do not exist yet.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	me, t := tx.Caller().User, tx.Self().Tenant
 	for _, shut := range []*pb.ApplyPageBlockRequest{{Owner: me, UserId: who.UserId}, {Owner: who.UserId, UserId: me}} {
@@ -239,8 +242,8 @@ func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	return nil
 }
 
-// applyBlock ends what somebody is to this page. If the owner has blocked them, they find what somebody
-// finds who was removed, or whose request is not answered.
+// applyBlock removes a user's follow or follow request. To a user whom the owner blocked, this looks like
+// an ordinary removal or an unanswered request.
 func applyBlock(tx *entity.Tx, req *pb.ApplyPageBlockRequest) (*pb.ApplyPageBlockResponse, error) {
 	row := blockCounts.Edit(tx)
 	row.Count++
@@ -254,8 +257,9 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyPageBlockRequest) (*pb.ApplyPageBloc
 	return &pb.ApplyPageBlockResponse{}, nil
 }
 
-// beforeForgetPerson makes the page count again without an erased person. If that is the owner, groups
-// dissolves the page, and whoever has their id later does not get their requests.
+// beforeForgetPerson schedules a recount when a user is erased. If that user is the owner, package groups
+// dissolves the page, and this hook deletes the follow requests so that a new user with the same ID does
+// not inherit them.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	owner := conversation.Of(tx).GetPageOf()
 	if owner == "" {

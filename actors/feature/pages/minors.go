@@ -7,7 +7,7 @@ import (
 	"kith/actors/user"
 )
 
-// reviewBatch is the number of people whom one Step looks at.
+// reviewBatch limits the users that one Step rechecks.
 const reviewBatch = 50
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
@@ -17,7 +17,7 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if page, has := ownPage(tx); has {
 		tx.Tell(page, &pb.ReviewFollowersRequest{})
 	}
-	if !user.IsMinor(tx) { // A minor may follow anybody.
+	if !user.IsMinor(tx) { // Minors may follow anyone.
 		tx.Continue(&pb.ReviewFollowedRequest{})
 	}
 	return nil
@@ -29,7 +29,8 @@ func ownPage(tx *entity.Tx) (page entity.Ref, has bool) {
 	return entity.Conversation(tx.Self().Tenant, number), user.Dialogs.Has(tx, pb.DialogKey{Conversation: number})
 }
 
-// reviewFollowers runs on the page. It names some of those who ask, and after the last one the followers.
+// reviewFollowers submits a batch of the page's users for an age recheck: pending requesters first, then
+// followers.
 func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewFollowersResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	owner := conversation.Of(tx).GetPageOf()
@@ -51,7 +52,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 	return &pb.ReviewFollowersResponse{}, nil
 }
 
-// reviewFollowed names some of the people whom the user follows.
+// reviewFollowed submits a batch of followed users for an age recheck.
 func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFollowedResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
@@ -65,7 +66,8 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 	return &pb.ReviewFollowedResponse{}, nil
 }
 
-// beforeRecheck shuts the user's page for some people, as a block does. The user leaves the page of whoever has given a false age.
+// beforeRecheck removes users who fail the age recheck from this user's page, as a block would. If they
+// gave a false age, this user also stops following them.
 func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	page, has := ownPage(tx)

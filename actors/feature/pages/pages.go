@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of people's pages.
+// Feature is the pages feature.
 var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 	entity.Command(open),
 	entity.Query(get),
@@ -49,7 +49,7 @@ func open(tx *entity.Tx, _ *pb.OpenPageRequest) (*pb.OpenPageResponse, error) {
 	return &pb.OpenPageResponse{ConversationId: tx.Self().ID}, create(tx, tx.Caller().User)
 }
 
-// create makes the page of a user, if it does not exist.
+// create creates owner's page if it does not exist.
 func create(tx *entity.Tx, owner string) error {
 	info := conversation.Info.Edit(tx)
 	switch {
@@ -58,10 +58,10 @@ func create(tx *entity.Tx, owner string) error {
 	case !conversation.Info.Has(tx):
 		info.Type, info.Signatures, info.JoinRule = pb.Conversation_PAGE, true, pb.JoinRule_INVITED
 		info.Permissions = &pb.Permissions{Send: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Pin: pb.Role_OWNER}
-	case info.Type == pb.Conversation_PAGE && info.PageOf == "" && info.Members == 0: // An erased person had the same id.
+	case info.Type == pb.Conversation_PAGE && info.PageOf == "" && info.Members == 0: // Reuse the page of an erased user with the same ID.
 		info.DissolvedAt, info.Large, info.ProtectedBy, info.Begins = 0, false, nil, tx.Head().Seq+1
-	default: // The probability is 1 in 2^52.
-		return entity.Errorf(entity.Conflict, "%s cannot have a page: its number is already in use", owner)
+	default: // ID collision, with a probability of 1 in 2^52.
+		return errPageIDCollision.With(owner)
 	}
 	info.PageOf, info.CreatedAt = owner, tx.Now().UnixMilli()
 	conversation.Info.Put(tx, info)
@@ -69,7 +69,6 @@ func create(tx *entity.Tx, owner string) error {
 	return err
 }
 
-// requests lists the people who want to follow the caller.
 func requests(v *entity.View, req *pb.ListFollowRequestsRequest) (*pb.ListFollowRequestsResponse, error) {
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
@@ -98,7 +97,7 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			return nil, err
 		}
 		if !said.Sees {
-			return nil, errHidden()
+			return nil, errFollowsHidden
 		}
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
@@ -122,7 +121,7 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 		return nil, err
 	}
 	if !user.May(v, who, pb.PrivacyAction_SEE_FOLLOWS).Allowed {
-		return nil, errHidden()
+		return nil, errFollowsHidden
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
@@ -136,8 +135,8 @@ func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, c
 	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedPersonKey{Conversation: after}), limit, func(k pb.FollowedPersonKey) uint64 { return k.Conversation })
 }
 
-// filterVisible returns those in somebody's list whom the caller may see there. A follow says something about
-// two people, so both decide.
+// filterVisible removes from owner's list the users who hide their follows from the caller. A follow
+// reveals something about both users, so both must allow it.
 func filterVisible(v *entity.View, owner string, list []string) (some []string) {
 	if owner == v.Caller().User {
 		return list
@@ -159,15 +158,11 @@ func maySeeFollows(v *entity.View, req *pb.MaySeeFollowsRequest) (*pb.MaySeeFoll
 	return &pb.MaySeeFollowsResponse{Yes: err == nil && user.May(v, who, pb.PrivacyAction_SEE_FOLLOWS).Allowed}, nil
 }
 
-func errHidden() error {
-	return entity.Errorf(entity.Denied, "this person does not show you whom they follow and who follows them")
-}
-
-// visitor returns the caller as the user of this entity sees them. It returns an error if there is
-// no such user. The group is one that both may share, or 0.
+// visitor returns the caller as a Requester for this user's privacy checks, or an error if the user does
+// not exist. group is the ID of a group that the two may share, or 0.
 func visitor(v *entity.View, userID string, group uint64) (user.Requester, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != userID {
-		return user.Requester{}, entity.Errorf(entity.NotFound, "there is no such person")
+		return user.Requester{}, user.ErrNotFound.With(userID)
 	}
 	return user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller()) || user.SharesGroup(v, userID, group)}, nil
 }

@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	// hashtag is the type of a text entity that covers a hashtag.
+	// hashtag is the text entity type for hashtags.
 	hashtag = "hashtag"
-	// maxHashtags bounds those of one post. Each is a row.
+	// maxHashtags limits the hashtags per post. Each one costs an index row.
 	maxHashtags = 10
-	// maxSpellings is how many different marked words of a post are looked at.
+	// maxSpellings limits the distinct hashtag strings that are normalized per post.
 	maxSpellings = 2 * maxHashtags
-	// maxTagBytes is how much of a hashtag counts. Each mark of a post may cover its whole text, and to normalise that is slow.
+	// maxTagBytes is the length at which hashtags are truncated. Otherwise each entity could cover the
+	// whole text, which is slow to normalize.
 	maxTagBytes = 128
-	// untagBatch is the number of posts that one Step takes out of their lists.
+	// untagBatch limits the posts that one Step removes from the hashtag index.
 	untagBatch = 20
 )
 
@@ -33,16 +34,17 @@ var (
 	tagged = entity.TableBy[pb.TaggedPostKey]()
 )
 
-// tagOf returns the number of a hashtag. It is a keyed hash, so that no key has words of a post.
+// tagOf normalizes a hashtag and returns its keyed hash. Hashing keeps post text out of storage keys.
 func tagOf(v entity.Viewer, word string) uint64 {
 	word = entity.Truncate(strings.TrimPrefix(word, "#"), maxTagBytes)
 	var normal [2 * maxTagBytes]byte
-	n, _, _ := norm.NFKC.Transform(normal[:], []byte(word), true) // One character can become eighteen. What does not fit does not count.
+	n, _, _ := norm.NFKC.Transform(normal[:], []byte(word), true) // NFKC can expand one character to 18. Any overflow is dropped.
 	word = cases.Fold().String(strings.TrimPrefix(string(normal[:n]), "#"))
 	return binary.BigEndian.Uint64(v.KeyedHash("hashtag", fmt.Sprint(v.Self().ID), word))
 }
 
-// tagsIn returns the sorted numbers of the hashtags in a content. They are taken from the text, so that a post is only in lists that it shows.
+// tagsIn returns the sorted hashes of the hashtags in c. They are read from the text itself, so a post
+// cannot be indexed under a hashtag that it does not display.
 func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 	var units []uint16
 	var words []string
@@ -63,14 +65,14 @@ func tagsIn(v entity.Viewer, c *pb.Content) (all []uint64) {
 	return slices.Compact(all)
 }
 
-// retag puts a post into the lists of the hashtags in its content, which may be nil, and takes it out of all others.
+// retag updates a post's hashtag index entries to match c. A nil c removes them all.
 func retag(tx *entity.Tx, seq uint64, c *pb.Content) error {
 	key, now := pb.PostTagsKey{Seq: seq}, tagsIn(tx, c)
 	if len(now) > maxHashtags {
-		return entity.Errorf(entity.TooLarge, "a post has at most %d hashtags", maxHashtags)
+		return errTooManyHashtags.With(maxHashtags)
 	}
 	if len(now) == 0 && seq == tx.Head().Seq {
-		return nil // A new post has no row to look for.
+		return nil // A new post has no old entries to remove.
 	}
 	old, _ := tags.Get(tx, key)
 	if slices.Equal(old.GetTags(), now) {
@@ -104,16 +106,16 @@ func untagPage(tx *entity.Tx, req *pb.UntagPageRequest) (*pb.UntagPageResponse, 
 	return &pb.UntagPageResponse{}, nil
 }
 
-// check compares the lists of hashtags with the posts, and looks for settings without a post.
+// check verifies that the hashtag index matches the posts, and that no settings row is orphaned.
 func check(v *entity.View, report func(sentence string)) {
 	for key := range tagged.Scan(v, nil) {
 		if row, _ := tags.Get(v, pb.PostTagsKey{Seq: key.Seq}); !slices.Contains(row.GetTags(), key.Tag) {
-			report(fmt.Sprintf("post %d is in the list of a hashtag that it does not have", key.Seq))
+			report(fmt.Sprintf("post %d is indexed under a hashtag that it does not contain", key.Seq))
 		}
 	}
 	for key := range conversation.PostSettings.Scan(v, nil) {
 		if !conversation.MessageExists(v, key.Seq) {
-			report(fmt.Sprintf("there are settings of post %d, which does not exist", key.Seq))
+			report(fmt.Sprintf("settings exist for missing post %d", key.Seq))
 		}
 	}
 }

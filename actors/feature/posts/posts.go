@@ -40,12 +40,13 @@ var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
 }}
 
 const (
-	// defaultPage and maxPage are numbers of posts: a few screens, and as many threads as one query should ask.
+	// Default and maximum number of posts per page. Each post costs one ask to its thread.
 	defaultPage = 20
 	maxPage     = 50
-	// scanBatch bounds the posts that one query looks at to find those for its reader.
+	// scanBatch limits the posts that one query examines, including posts hidden from the caller.
 	scanBatch = 200
-	// If none of them is, it passes so many more seqs, which takes about as long.
+	// maxSkippedSeqs is how many more seqs a query skims if the whole batch was hidden. Skimming them
+	// costs about as much as one batch.
 	maxSkippedSeqs = 2000
 )
 
@@ -78,12 +79,12 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	return resp, nil
 }
 
-// fill adds the posts that are for the reader to a page. It looks at so many at most.
+// fill appends up to limit readable posts to resp. It stops after examining most posts.
 func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq[*entity.Event], limit, most int) {
 	looked, bytes := 0, 0
 	for post := range posts {
 		if looked++; looked <= most && !reader.CanRead(post) {
-			continue // Also when the page is full: its cursor would say that a hidden post has the hashtag.
+			continue // Even on a full page, or the cursor would reveal a hidden post's hashtag.
 		}
 		if looked > most || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(post.Seq + 1)
@@ -94,7 +95,8 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 	}
 }
 
-// fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of those.
+// fillAfterRun continues after fill found only hidden posts. It uses a cheaper filter to skip to the next
+// readable post, because any member can publish thousands of hidden ones.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
 	filter, from := conversation.NewPostFilter(v), before-min(before, maxSkippedSeqs)
 	resp.Cursor = ""
@@ -116,8 +118,8 @@ func isRevoked(body []byte) bool {
 	return sent.UnmarshalVT(body) == nil && sent.Revoked
 }
 
-// candidates yields the posts before a seq that may be for a reader, the latest first. For strangers these are
-// only the posts with settings, because the public ones are among them.
+// candidates yields the posts before the given seq, newest first. For non-members it yields only posts
+// with a settings row, which every public post has.
 func candidates(v *entity.View, member bool, before uint64) iter.Seq[*entity.Event] {
 	return func(yield func(*entity.Event) bool) {
 		if member {
@@ -132,7 +134,7 @@ func candidates(v *entity.View, member bool, before uint64) iter.Seq[*entity.Eve
 	}
 }
 
-// withHashtag yields the posts in [from, before) that have a hashtag, the latest first.
+// withHashtag yields the posts in [from, before) that contain hashtag, newest first.
 func withHashtag(v *entity.View, hashtag string, from, before uint64) iter.Seq[*entity.Event] {
 	return func(yield func(*entity.Event) bool) {
 		tag := tagOf(v, hashtag)
@@ -144,7 +146,7 @@ func withHashtag(v *entity.View, hashtag string, from, before uint64) iter.Seq[*
 	}
 }
 
-// postAt returns an event without a body for a post that has just expired.
+// postAt returns the post at seq, or an event without a body if the post has just expired.
 func postAt(v *entity.View, seq uint64) *entity.Event {
 	return cmp.Or(v.Event(seq), &entity.Event{Seq: seq})
 }
@@ -157,7 +159,7 @@ func get(v *entity.View, req *pb.GetPostRequest) (*pb.GetPostResponse, error) {
 	return &pb.GetPostResponse{Post: show(v, conversation.NewReader(v, v.Caller()), post)}, nil
 }
 
-// show returns a post that the reader may read.
+// show converts a post to its API form for reader, who must be allowed to read it.
 func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.PostItem {
 	info, sent := conversation.Of(v), post.Body.(*pb.MessageSent)
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
@@ -177,23 +179,24 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 		author, _ := conversation.Member(v, post.By)
 		item.Role = author.GetRole()
 	} else if !reader.CanVisit() {
-		return item // It is their own, and they have left: they learn nothing of what has happened since.
+		return item // An author who has left can read their post, but not its live counts.
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
 	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
-	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](v, &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // A damaged thread hides no post.
+	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](v, &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // Show the post even if its thread fails.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
 	return item
 }
 
-// onMessageSent refuses what has no place among posts, because it is made for people who all hear it at the same time.
+// onMessageSent indexes a new post's hashtags. It rejects live locations and view-once images, which make
+// sense only in a chat.
 func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if !conversation.HasPosts(tx) {
 		return nil
 	}
 	if sent.Content.GetLive() != nil || sent.Content.GetImage().GetOnce() {
-		return entity.Errorf(entity.Invalid, "a post cannot be a live location, or a picture that opens once")
+		return errInvalidPostType
 	}
 	return retag(tx, tx.Head().Message, sent.Content)
 }

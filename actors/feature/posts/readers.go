@@ -13,7 +13,8 @@ import (
 	"kith/actors/user"
 )
 
-// change lets an author show a post to fewer people also when they are restricted or have left.
+// change does not require membership, so that authors who are restricted or have left can still narrow a
+// post's audience.
 func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, error) {
 	post, _, err := conversation.Post(tx, req.Seq)
 	if err != nil {
@@ -23,7 +24,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	key, wrote := pb.PostSettingsKey{Seq: req.Seq}, post.By == tx.Caller().User
 	old, row := conversation.PostSettings.Edit(tx, key), conversation.PostSettings.Edit(tx, key)
 	if !wrote && (req.Readers != nil || !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES)) {
-		return nil, entity.Errorf(entity.Denied, "only the author can change who reads a post, and only they and moderators can close its comments")
+		return nil, errPostChangeDenied
 	}
 	if req.Readers != nil {
 		if err := conversation.SetReaders(tx, row, req.Readers); err != nil {
@@ -36,7 +37,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 		}
 	}
 	if proto.Equal(old, row) {
-		return &pb.ChangePostResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ChangePostResponse{}, nil
 	}
 	if widens(old, row) {
 		if err := mayWiden(tx, me, req.Seq, old.Answered && old.Kind != row.Kind); err != nil {
@@ -49,7 +50,7 @@ func change(tx *entity.Tx, req *pb.ChangePostRequest) (*pb.ChangePostResponse, e
 	return &pb.ChangePostResponse{}, nil
 }
 
-// closeComments closes or opens the comments in the settings of a post, for its author or a moderator.
+// closeComments turns comments on or off in row. The caller must be the post's author or a moderator.
 func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.PostSettings, closed bool) error {
 	switch moderates := conversation.Can(tx, me, pb.Right_DELETE_MESSAGES); {
 	case moderates && post.By != tx.Caller().User && (closed != row.ByModerator || closed != row.CommentsClosed):
@@ -57,9 +58,9 @@ func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.Pos
 		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, UserId: post.By, Seq: post.Seq, Name: "comments_closed", To: strconv.FormatBool(closed)})
 	case closed || !row.CommentsClosed:
 	case row.ByModerator && !moderates:
-		return entity.Errorf(entity.Denied, "a moderator has closed these comments, so only a moderator can open them")
+		return errCommentsLockedByModerator
 	case !conversation.Can(tx, me, pb.Right_COMMENT):
-		return entity.Errorf(entity.Denied, "you cannot write comments here, so you cannot open them")
+		return errCannotReopenComments
 	default:
 		row.ByModerator = false
 	}
@@ -67,7 +68,7 @@ func closeComments(tx *entity.Tx, me *pb.Member, post *entity.Event, row *pb.Pos
 	return nil
 }
 
-// widens reports whether somebody might read a post with new settings who could not before.
+// widens reports whether changing the settings from old to row could give the post a new reader.
 func widens(old, row *pb.PostSettings) bool {
 	switch {
 	case row.Kind == pb.Readers_ONLY_ME || old.Kind == pb.Readers_PUBLIC:
@@ -78,23 +79,24 @@ func widens(old, row *pb.PostSettings) bool {
 	return old.Kind != row.Kind || slices.ContainsFunc(row.Chosen, func(number uint32) bool { return !slices.Contains(old.Chosen, number) })
 }
 
-// mayWiden returns an error unless the author may show a post to more people. Those who have voted or answered must expect
-// that more are chosen, but not a wider circle.
+// mayWiden returns an error if a post's audience cannot be widened, usually because other users
+// contributed to it. exposes is true if the post has votes or RSVPs and its kind of audience changes.
+// Votes and RSVPs do not prevent adding chosen readers.
 func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64, exposes bool) error {
 	if !conversation.Can(tx, me, pb.Right_SEND) {
-		return entity.Errorf(entity.Denied, "you cannot post here, so you can only show your post to fewer people")
+		return errCannotWidenAudience
 	}
 	if exposes {
-		return entity.Errorf(entity.Denied, "a post with votes or answers of others cannot be shown to a wider circle, because they were not given for it")
+		return errPostHasResponses
 	}
 	for _, entry := range conversation.AlbumEntries.Scan(tx, pb.AlbumEntryBySeq(seq)) {
 		if entry.By != me.Number {
-			return entity.Errorf(entity.Denied, "an album with items of others cannot be shown to more people, because they were not added for them")
+			return errAlbumHasContributions
 		}
 	}
 	thread, err := entity.Ask[*pb.ThreadSummaryResponse](tx, &pb.ThreadSummaryRequest{ConversationId: tx.Self().ID, Seq: seq})
 	if thread.GetTotal() > 0 {
-		return entity.Errorf(entity.Denied, "a post with comments cannot be shown to more people, because the comments were not written for them")
+		return errPostHasComments
 	}
 	return err
 }
@@ -105,7 +107,7 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 		return nil, err
 	}
 	if !conversation.HasPosts(v) {
-		return nil, entity.Errorf(entity.Invalid, "only tribes and pages have posts")
+		return nil, errPostsNotSupported
 	}
 	own, err := entity.Ask[*pb.AuthorAudienceResponse](v, &pb.AuthorAudienceRequest{})
 	if err != nil {
@@ -133,24 +135,25 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	return resp, nil
 }
 
-// authorAudience runs on the author.
+// authorAudience runs on the author's user entity.
 func authorAudience(v *entity.View, _ *pb.AuthorAudienceRequest) (*pb.AuthorAudienceResponse, error) {
 	return &pb.AuthorAudienceResponse{Public: !user.IsMinor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
 }
 
-// following runs on the author's page.
+// following reports whether a user follows the author. It runs on the author's page.
 func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse, error) {
 	_, yes := conversation.Member(v, req.UserId)
 	return &pb.FollowingResponse{Yes: yes, Followers: max(1, conversation.Of(v).GetMembers()) - 1}, nil
 }
 
-// mayRead runs on the author of a post or a comment.
+// mayRead reports whether a user may read a post or comment, based on its audience, blocks and age. It
+// runs on the author's user entity.
 func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostResponse, error) {
 	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
 		return &pb.MayReadPostResponse{}, nil
 	}
 	since := user.ReadableSince(v, req.Kind)
-	if req.Reader == "" { // Nobody who is signed in, so they have blocked nobody.
+	if req.Reader == "" { // Anonymous readers have no blocks to check.
 		return &pb.MayReadPostResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.IsSuspended(v), Since: since}, nil
 	}
 	reader, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.Reader, Towards: req.Author})
@@ -158,7 +161,7 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 	case err != nil || reader.Blocks:
 		return &pb.MayReadPostResponse{}, nil
 	case reader.Minor && (req.Kind == pb.Readers_CHOSEN || req.Kind == pb.Readers_FOLLOWERS) && !user.IsFriend(v, v.Person(req.Reader)):
-		return &pb.MayReadPostResponse{}, nil // Otherwise any member could write to them where no moderator reads.
+		return &pb.MayReadPostResponse{}, nil // Prevents unmoderated contact with minors.
 	case req.Kind != pb.Readers_FOLLOWERS:
 		return &pb.MayReadPostResponse{Yes: true, Since: since}, nil
 	}
@@ -166,7 +169,7 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 	return &pb.MayReadPostResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
 }
 
-// access runs on the tribe or the page, for the thread of a post.
+// access returns a user's permissions in a post's thread. It runs on the tribe or page.
 func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, error) {
 	reader, post := conversation.NewReader(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
@@ -174,7 +177,7 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
 	}
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
-	// An author who has left reads their post, but its comments only as a stranger would.
+	// An author who has left can still read their post, but can read its comments only if it is public.
 	if post == nil || !reader.CanRead(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
 		return &pb.PostAccessResponse{}, nil
 	}
@@ -184,14 +187,14 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
 		Widened: row.GetWidened(), Restricted: row.GetKind() > pb.Readers_MEMBERS,
 	}
-	if resp.Moderates && resp.Restricted { // Or a stranger could reach a minor by giving them a role.
+	if resp.Moderates && resp.Restricted { // Making a minor a moderator must not expose them to strangers.
 		they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.UserId, Towards: post.By})
 		resp.Moderates = err == nil && !they.Minor
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
-		resp.Refusal = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Msg
-	} else if resp.Moderates && !reader.CanSeeUser(post.By) { // They read the post past a block, but only to moderate it.
-		resp.Refusal = "you cannot comment on this post"
+		resp.CommentError = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Proto()
+	} else if resp.Moderates && !reader.CanSeeUser(post.By) { // Moderators bypass blocks only to moderate.
+		resp.CommentError = errCannotComment.Proto()
 	}
 	rights := all & conversation.NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
 	if me != nil && post.By == req.UserId {

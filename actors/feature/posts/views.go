@@ -12,26 +12,30 @@ import (
 	"kith/actors/user"
 )
 
-// Posts are read one by one, in a feed or by a link, so a mark up to which somebody has read, as in channels, would count
-// what they have never seen. A post keeps the smallest hashes of its readers instead: the same reader always has the same one,
-// and the largest of those that are kept tells how many there are in all.
+// Posts are viewed individually, in a feed or through a link, so a read position like the one in channels
+// would count posts that were never seen. Instead, each post keeps a k-minimum values (KMV) sketch: the
+// smallest hashes of its viewers. Repeat views produce the same hash, and the largest stored hash gives an
+// estimate of the total.
 
 const (
-	// sketchSize is the number of those hashes. 512: a row of 2 KB, and an error of about 4.4 % above that number.
+	// sketchSize is the number of hashes kept per post, which takes 2 KB. Higher counts have a standard
+	// error of about 4.4%.
 	sketchSize = 512
-	// minViews is the smallest number of views that is shown. Members know each other, and could tell who that was.
+	// minViews is the lowest view count that is shown. With fewer views, members could guess who the
+	// viewers were.
 	minViews = 5
-	// maxViewedPerCall bounds the posts of one request: a page.
+	// maxViewedPerCall limits a View request to one page of posts.
 	maxViewedPerCall = defaultPage
 )
 
 var viewers = entity.TableBy[pb.PostViewersKey]()
 
-// view has no request id and emits no event: both would say who has read what.
+// view records post views. It stores no request ID and emits no event, because either would record who
+// read which post.
 func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error) {
 	resp, reader := &pb.ViewPostsResponse{}, conversation.NewReader(tx, tx.Caller())
 	if len(req.Seqs) > maxViewedPerCall {
-		return nil, entity.Errorf(entity.TooLarge, "a request can list at most %d posts", maxViewedPerCall)
+		return nil, entity.ErrTooManyItems.With("seqs", maxViewedPerCall)
 	}
 	if !conversation.HasPosts(tx) || reader.Member() == nil && !reader.CanVisit() {
 		return resp, nil
@@ -60,7 +64,8 @@ func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error
 	return resp, nil
 }
 
-// viewer runs on the reader. The mark depends on a row that goes when they are erased, so that no hash leads to them then.
+// viewer returns the pseudonym under which a user's views are counted. It is derived from their account
+// row, so stored hashes cannot be linked to the user after erasure.
 func viewer(v *entity.View, _ *pb.PostViewerRequest) (*pb.PostViewerResponse, error) {
 	sharing, err := entity.Ask[*pb.SharingResponse](v, &pb.SharingRequest{})
 	account, known := user.Accounts.Get(v)
@@ -70,7 +75,7 @@ func viewer(v *entity.View, _ *pb.PostViewerRequest) (*pb.PostViewerResponse, er
 	return &pb.PostViewerResponse{Mark: v.KeyedHash("viewer", account.UserId, fmt.Sprint(account.ClaimedAt))[:8]}, nil
 }
 
-// addViewer reports whether the row has changed.
+// addViewer adds hash to the sketch, and reports whether the sketch changed.
 func addViewer(row *pb.PostViewers, hash uint32) bool {
 	i, known := slices.BinarySearch(row.Least, hash)
 	if known || i == sketchSize {

@@ -12,19 +12,23 @@ import (
 	"kith/actors/user"
 )
 
-// All reports of one object are one case. Its id is the time of the first, so that a gap does not tell
-// a moderator that there is a case about them.
+// All reports about one item form a case. Case IDs are timestamps rather than a sequence, so that
+// moderators cannot infer a hidden case about themselves from a gap.
 
 const (
-	// maxCases bounds the open cases that the moderators of a tribe have. Most calls read all of them.
+	// maxCases limits the open cases in a tribe's moderation queue. The limit is low because most calls
+	// scan all cases.
 	maxCases = 500
-	// maxCasesOfOne bounds those about one person, so that one Step can close them. Further reports add nothing.
+	// maxCasesOfOne limits the open cases about one user, so that a single Step can close them all.
+	// Further cases are silently dropped.
 	maxCasesOfOne = 50
-	// maxForOperator and maxForOperatorOfOne are the same for the operator, so that a flood of other reports keeps nothing from them.
+	// Limits on a tribe's operator cases, in total and per reported user. They are separate so that a full
+	// moderation queue cannot block escalation.
 	maxForOperator, maxForOperatorOfOne = 100, 20
-	// maxStatements bounds the reports that a case keeps. Further ones are only counted, except the first that is severe.
+	// maxStatements limits the reports stored per case. Later reports are only counted, except for the
+	// first severe one.
 	maxStatements = 10
-	// casesBatch is a page of cases.
+	// casesBatch is the page size for listing cases and the batch size for closing them.
 	casesBatch = 20
 )
 
@@ -56,7 +60,8 @@ func (l *caseLoad) count(has, theirs bool) {
 
 func (l caseLoad) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
 
-// hasCapacity reports whether the operator has room for a case. Half of it is for severe ones, or an owner could fill it with trifles.
+// hasCapacity reports whether the operator's queue has room for c. Half of the capacity is reserved for
+// severe cases, so that an owner cannot block them with trivial reports.
 func (l caseLoad) hasCapacity(c *pb.ReportCase) bool {
 	if c.Severe {
 		return l.within(maxForOperator, maxForOperatorOfOne)
@@ -64,11 +69,8 @@ func (l caseLoad) hasCapacity(c *pb.ReportCase) bool {
 	return l.within(maxForOperator/2, maxForOperatorOfOne/2)
 }
 
-func errOperatorFull() error {
-	return entity.Errorf(entity.TooLarge, "whoever runs this server has many reports about this already; try again later")
-}
-
-// caseAbout returns the open case about what was reported, or nil. A tribe or a page that has changed gets another one.
+// caseAbout returns the open case for a reported item and its ID, or nil. A tribe or page whose profile
+// has changed counts as a new item.
 func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.ReportCase) {
 	about := found.About
 	for key, c := range cases.Scan(v, nil) {
@@ -82,8 +84,10 @@ func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.Re
 	return 0, nil
 }
 
-// fileReport adds the caller's report to the case about its object, which it opens if there is none.
-// Only that of a member gives notices: a visitor may be blocked, and if only theirs were missing, that would say who has reported.
+// fileReport adds the caller's report to the item's case, opening one if necessary.
+//
+// Only reports from members send notices to moderators. A moderator may have blocked a visitor, and
+// suppressing only that visitor's notice would identify the reporter.
 func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
 	id, was := caseAbout(tx, found)
 	about := cmp.Or(was, found.About).CloneVT()
@@ -93,26 +97,26 @@ func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseRep
 		onDuty = conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
-	needsOperator := len(onDuty) == 0 || about.Severe || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
+	needsOperator := len(onDuty) == 0 || about.Severe || about.Accused == conversation.Owner(tx) // The owner appoints the moderators.
 	about.ForOperator = about.ForOperator || needsOperator && operator.hasCapacity(about)
 	switch {
-	case isSevere(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.
-		return errOperatorFull()
+	case isSevere(said.Reason) && !about.ForOperator: // Fail so the user can retry; moderators alone could dismiss it.
+		return errOperatorQueueFull
 	case was != nil:
 	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
 		id = openCase(tx, about, found.Content)
 	case about.ForOperator:
 		id, about.OnlyOperator = openCase(tx, about, found.Content), true
 	case needsOperator:
-		return errOperatorFull()
+		return errOperatorQueueFull
 	case moderators.theirs >= maxCasesOfOne:
 		return nil
 	default:
-		return entity.Errorf(entity.TooLarge, "the moderators of this tribe have too many open reports; try again later")
+		return errModerationQueueFull
 	}
 	key, graver := pb.CaseReportKey{Id: id, User: tx.Caller().Number}, about.Severe != was.GetSevere()
 	switch again := statements.Has(tx, key); {
-	case again && !graver: // They have sent it twice at once.
+	case again && !graver: // A concurrent duplicate.
 		return nil
 	case !again:
 		about.Reporters++
@@ -120,7 +124,7 @@ func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseRep
 	if about.Reporters <= maxStatements || graver {
 		statements.Put(tx, key, said)
 	}
-	if _, here := conversation.Member(tx, tx.Caller().User); here && !about.OnlyOperator { // Also if a visitor has opened the case.
+	if _, here := conversation.Member(tx, tx.Caller().User); here && !about.OnlyOperator { // Even if a visitor opened the case.
 		for _, m := range onDuty {
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_REPORTED})
 		}
@@ -160,7 +164,7 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 	}
 }
 
-// caseModerators returns all moderators who get a case about somebody.
+// caseModerators returns the moderators who can see a case about accused.
 func caseModerators(v entity.Viewer, accused string) (they []*pb.Member) {
 	for m := range conversation.Moderators(v) {
 		if m.UserId != accused && conversation.Can(v, m, pb.Right_DELETE_MESSAGES) {
@@ -170,7 +174,7 @@ func caseModerators(v entity.Viewer, accused string) (they []*pb.Member) {
 	return they
 }
 
-// mayDecide reports whether a case is for the caller, who is a moderator.
+// mayDecide reports whether the caller, already known to be a moderator, may see and decide c.
 func mayDecide(v entity.Viewer, c *pb.ReportCase) bool {
 	return v.Caller().IsTenant() || !c.OnlyOperator && c.Accused != v.Caller().User
 }
@@ -203,7 +207,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 				}
 				item.Reports = append(item.Reports, said)
 			}
-			// The order of their keys would say something about the reporters.
+			// Sort by content, because key order would leak information about the reporters.
 			slices.SortFunc(item.Reports, func(a, b *pb.CaseReport) int {
 				return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Text, b.Text))
 			})
@@ -215,7 +219,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 	return resp, nil
 }
 
-// evidence returns what a case is about, or nil.
+// evidence returns a case's reported content, or nil if none is available.
 func evidence(v *entity.View, id uint64, c *pb.ReportCase) *pb.Content {
 	if c.Forwarded {
 		said, _ := entity.Ask[*pb.QuoteReportedResponse](v, &pb.QuoteReportedRequest{ConversationId: cmp.Or(c.PlaceId, v.Self().ID), Seq: c.Seq, OfCase: true})
@@ -225,8 +229,8 @@ func evidence(v *entity.View, id uint64, c *pb.ReportCase) *pb.Content {
 	return kept.GetContent()
 }
 
-// readsTexts reports whether the caller may read what reporters have written. That can be any stranger, so a minor may not.
-// To show them only the texts of people whom they know would tell them who has reported.
+// readsTexts reports whether the caller may read the free text of reports. Minors may not, because any
+// stranger can send a report. Showing only the texts from users they know would identify those reporters.
 func readsTexts(v entity.Viewer) bool {
 	if v.Caller().IsTenant() {
 		return true
@@ -255,7 +259,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 	}
 	c, ok := cases.Get(tx, pb.ReportCaseKey{Id: req.CaseId})
 	if !ok || !mayDecide(tx, c) {
-		return nil, entity.Errorf(entity.NotFound, "there is no such case; another moderator may have decided it")
+		return nil, errCaseNotFound
 	}
 	if req.Remove && !c.Removed {
 		if err := remove(tx, c, req.Reason); err != nil {
@@ -274,8 +278,8 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 	return &pb.DecideReportResponse{}, nil
 }
 
-// withdrawNotices is for a Step that has decided a case about somebody. A moderator's notice goes with the last case that they can see:
-// if it stayed for one about them, it would give that away.
+// withdrawNotices runs after a case is decided, and withdraws the notice of each moderator who has no
+// visible cases left. Cases about the moderator are ignored, because a lingering notice would reveal them.
 func withdrawNotices(tx *entity.Tx, accused string) {
 	done := conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, accused)
 	for _, c := range cases.Scan(tx, nil) {
@@ -291,7 +295,7 @@ func withdrawNotices(tx *entity.Tx, accused string) {
 func escalate(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {
 	if !c.ForOperator {
 		if _, operator := loadsOf(tx, c.Accused); !operator.hasCapacity(c) {
-			return errOperatorFull()
+			return errOperatorQueueFull
 		}
 		syncOperatorQueue(tx, req.CaseId, c, false)
 	}
@@ -303,14 +307,14 @@ func escalate(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) erro
 func remove(tx *entity.Tx, c *pb.ReportCase, reason string) error {
 	switch c.Kind {
 	case pb.ReportCase_PERSON:
-		return entity.Errorf(entity.Invalid, "this case is about a person: restrict or ban them, and dismiss it")
+		return errCaseAboutUser
 	case pb.ReportCase_TRIBE, pb.ReportCase_PAGE:
-		return entity.Errorf(entity.Invalid, "this case is about a whole tribe or page: hide or dissolve the tribe, or suspend the owner, and dismiss it")
+		return errCaseAboutTribeOrPage
 	}
 	if err := user.ValidateReason(reason); err != nil {
 		return err
 	}
-	// A dismissal is not in the admin log, where a moderator would read that they were reported.
+	// Only removals are logged. Logging dismissals would show moderators that they had been reported.
 	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_REPORT_DECIDED, UserId: c.Accused, Name: reason})
 	switch {
 	case c.ItemId != 0:
@@ -330,8 +334,9 @@ func tellAuthor(tx *entity.Tx, author string, notice *pb.RemovalNotice) {
 	}
 }
 
-// beforeRevoke tells the author of a post or a comment that a moderator deletes it without a case. If that is refused, nothing happens.
-// Others who may delete it give no reason: any member could write to anybody that way, past a block.
+// beforeRevoke notifies the author when a moderator deletes their post or comment outside a case. If the
+// deletion fails, this is rolled back with it. Only moderators can give a reason; otherwise any member
+// could use it to message a user who blocked them.
 func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	notice, moderates := &pb.RemovalNotice{ConversationId: tx.Self().ID, Kind: pb.ReportCase_POST, Seq: req.Seq, Reason: req.Reason}, false
 	switch {
@@ -346,7 +351,7 @@ func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	}
 	if req.Reason != "" {
 		if !moderates {
-			return entity.Errorf(entity.Invalid, "only the moderators of a tribe give a reason, and only for a post or a comment")
+			return entity.ErrFieldInvalid.With("reason", "can be set only by a tribe moderator who deletes a post or comment")
 		}
 		if err := user.ValidateReason(req.Reason); err != nil {
 			return err
@@ -358,7 +363,7 @@ func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	return nil
 }
 
-// removeReported also runs in a group that was detached since: the message was reported while it belonged to the tribe.
+// removeReported deletes a reported message, even if its group has since been detached from the tribe.
 func removeReported(tx *entity.Tx, req *pb.RemoveReportedRequest) (*pb.RemoveReportedResponse, error) {
 	if req.ItemId == 0 {
 		conversation.RevokeAsServer(tx, req.Seq)
@@ -378,7 +383,8 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	}
 }
 
-// forgetInCases closes the cases about an erased person, and takes their image out of the copies of the tribe.
+// forgetInCases closes the cases about an erased user, and removes any cover image they uploaded from
+// tribe snapshots.
 func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 	for key, c := range cases.Scan(tx, nil) {
 		switch {
@@ -393,8 +399,9 @@ func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 	}
 }
 
-// expire closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended, except
-// those of the operator: otherwise an owner could destroy the evidence.
+// expire closes a case after report_ttl. If req.CaseId is zero, it closes the next batch of a dissolved
+// tribe's cases. That skips the operator's cases, so that an owner cannot destroy evidence by dissolving
+// the tribe.
 func expire(tx *entity.Tx, req *pb.ExpireReportRequest) (*pb.ExpireReportResponse, error) {
 	if req.CaseId == 0 {
 		closed := 0
@@ -411,7 +418,7 @@ func expire(tx *entity.Tx, req *pb.ExpireReportRequest) (*pb.ExpireReportRespons
 	}
 	key := pb.ReportCaseKey{Id: req.CaseId}
 	if c, ok := cases.Get(tx, key); ok {
-		if end := tx.CorrectedTime(c.At).Add(reportTTL.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
+		if end := tx.CorrectedTime(c.At).Add(reportTTL.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer fired early.
 			tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 		} else {
 			closeCase(tx, key.Id, c)

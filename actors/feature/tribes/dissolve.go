@@ -10,14 +10,10 @@ import (
 )
 
 var grace = policy.NewDuration("tribe_grace_period", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-	About: "is how long the members of a dissolved tribe can still read it, and its owner can restore it. 7 d: most people look in once a week."})
-
-func errFrozen() error {
-	return entity.Errorf(entity.Denied, "this tribe was dissolved: nobody can join")
-}
+	About: "is how long a dissolved tribe stays readable and can be restored by its owner. The default is 7 days because most users visit at least once a week."})
 
 func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeResponse, error) {
-	info, err := requireOwner(tx, "dissolve the tribe")
+	info, err := requireOwner(tx, "delete the tribe")
 	if err != nil {
 		return nil, err
 	}
@@ -45,15 +41,17 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 	return &pb.RestoreTribeResponse{}, nil
 }
 
-// endNoticeBatch is the number of members whom one Step tells.
+// endNoticeBatch limits the members that one Step notifies of a dissolution.
 const endNoticeBatch = 50
 
-// tellOfEndAfter uses a timer, because it replaces the last one: however often the owner changes their mind, there is one walk.
+// tellOfEndAfter schedules notifyDissolved for the members after the given user number. The timer replaces
+// any pending one, so repeated Dissolve and Restore calls share a single scan.
 func tellOfEndAfter(tx *entity.Tx, user uint64) {
 	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.NotifyDissolvedRequest{After: user})
 }
 
-// notifyDissolved gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
+// notifyDissolved sends the dissolution notice to a batch of members, or withdraws it if the tribe was
+// restored. Without it, inactive members would lose their posts with no warning.
 func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyDissolvedResponse, error) {
 	info, left := conversation.Of(tx), endNoticeBatch
 	if !isTribe(tx) || info.DissolvedAt != 0 {
@@ -80,7 +78,8 @@ func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {
 	return info, conversation.RequireOwner(me, act)
 }
 
-// freeze sets the end of the days of grace; 0: there are none.
+// freeze makes the tribe read-only and records the end of its grace period, in Unix milliseconds. Zero
+// unfreezes it.
 func freeze(tx *entity.Tx, endsAt int64) {
 	info, t := conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	info.Frozen, t.EndsAt = endsAt != 0, endsAt
@@ -103,15 +102,17 @@ func graceEnds(tx *entity.Tx, req *pb.TribeGraceEndsRequest) (*pb.TribeGraceEnds
 	return &pb.TribeGraceEndsResponse{}, nil
 }
 
-// beforeDissolve lets only the tenant end a tribe without its days of grace.
+// beforeDissolve rejects Groups.Dissolve for tribes, because it skips the grace period. The tenant is
+// exempt.
 func beforeDissolve(tx *entity.Tx, _ *pb.DissolveRequest) error {
 	if _, _, err := require(tx); err == nil && !tx.Caller().IsTenant() {
-		return entity.Errorf(entity.Invalid, "a tribe gets days of grace: use Tribes.Dissolve")
+		return errTribeGracePeriodRequired
 	}
 	return nil
 }
 
-// beforeDissolvePage tells the members of a tribe that has ended without its days of grace, before they are let go.
+// beforeDissolvePage notifies each batch of members before they are removed, if the tribe was dissolved
+// without a grace period.
 func beforeDissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 	if info := conversation.Of(tx); !isTribe(tx) || info.DissolvedAt == 0 || info.Frozen {
 		return nil
@@ -125,7 +126,7 @@ func beforeDissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 	return nil
 }
 
-// onGroupDissolved runs however a tribe, or a group of one, has come to its end.
+// onGroupDissolved cleans up after a tribe or one of its groups is dissolved, whatever the cause.
 func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if inTribe(tx) {
 		tell(tx, conversation.Of(tx).ParentId, &pb.AttachTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})

@@ -8,14 +8,16 @@ import (
 	"kith/actors/pb"
 )
 
-// A group asks its tribe before it lets somebody in, and the tribe tells all its groups who has left.
+// Only tribe members can be in a tribe's groups. A group asks its tribe before admitting a user, and the
+// tribe tells all its groups when a member leaves.
 
 const (
-	// maxGroups bounds the groups of a tribe. Each gets a tell whenever somebody leaves.
+	// maxGroups limits the groups in a tribe. Every departure sends one tell to each group.
 	maxGroups = 50
-	// maxGroupsOfOne bounds those that were created by one member who is no moderator, so that there is room for others.
+	// maxGroupsOfOne limits the groups created by one member, so that they cannot use up maxGroups.
+	// Moderators are exempt.
 	maxGroupsOfOne = 5
-	// reviewBatch is the number of members that one Step looks at.
+	// reviewBatch limits the members that one Step checks.
 	reviewBatch = 100
 )
 
@@ -24,13 +26,13 @@ var (
 	leaveCounts = entity.OneRow[pb.TribeLeaveCount]()
 )
 
-// createGroup runs on the new group.
+// createGroup runs on the new group's entity, not on the tribe.
 func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTribeGroupResponse, error) {
 	if conversation.Info.Has(tx) {
-		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a conversation")
+		return nil, entity.ErrRequestIDReused
 	}
 	if req.TribeId == 0 || req.TribeId >= 1<<entity.NumberBits || req.TribeId == tx.Self().ID {
-		return nil, entity.Errorf(entity.Invalid, "tribe_id must be the id of a tribe")
+		return nil, entity.ErrFieldInvalid.With("tribe_id", "must be the ID of a tribe")
 	}
 	if _, err := entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: req.TribeId, Founding: true}); err != nil {
 		return nil, err
@@ -73,7 +75,7 @@ func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse
 	return resp, nil
 }
 
-// mayCreateGroup returns an error if the caller cannot have another group in this tribe.
+// mayCreateGroup returns an error if the caller cannot create another group in this tribe.
 func mayCreateGroup(v entity.Viewer) error {
 	_, me, err := require(v)
 	if err != nil {
@@ -90,14 +92,15 @@ func mayCreateGroup(v entity.Viewer) error {
 	}
 	switch {
 	case all >= maxGroups:
-		return entity.Errorf(entity.TooLarge, "a tribe can have at most %d groups", maxGroups)
+		return errTooManyTribeGroups.With(maxGroups)
 	case theirs >= maxGroupsOfOne && !conversation.Can(v, me, pb.Right_DELETE_MESSAGES):
-		return entity.Errorf(entity.TooLarge, "only moderators can create more than %d groups in a tribe", maxGroupsOfOne)
+		return errTooManyOwnTribeGroups.With(maxGroupsOfOne)
 	}
 	return nil
 }
 
-// requireTribeMembers runs on a group. It returns an error unless its tribe lets all these people in.
+// requireTribeMembers returns an error unless all users are members of this group's tribe and the tribe is
+// not frozen.
 func requireTribeMembers(tx *entity.Tx, users []string) error {
 	said, err := askTribe(tx, users)
 	switch {
@@ -106,21 +109,22 @@ func requireTribeMembers(tx *entity.Tx, users []string) error {
 	case len(said.Outsiders) > 0 && said.Outsiders[0] == tx.Caller().User:
 		return conversation.ErrNotFound
 	case len(said.Outsiders) > 0:
-		return entity.Errorf(entity.Denied, "this group is only for members of its tribe, and %s is not one", said.Outsiders[0])
+		return errNotTribeMember.With(said.Outsiders[0])
 	case said.Frozen:
-		return errFrozen()
+		return errTribeNotJoinable
 	}
 	return nil
 }
 
-// askTribe asks who is no member of the tribe. A ban can come between the question and this Step. Then the
-// question is another one, too.
+// askTribe asks the tribe which of the users are not members. The request includes the leave count, so a
+// ban that arrives before this Step reruns invalidates the reply.
 func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
 	since, _ := leaveCounts.Get(tx)
 	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).ParentId, UserIds: users, Generation: since.GetCount()})
 }
 
-// beforeInvite refuses invitations that nobody could accept. It leaves all other refusals to Groups.Invite.
+// beforeInvite rejects invitations to a tribe's group for users outside the tribe. Groups.Invite handles
+// all other validation.
 func beforeInvite(tx *entity.Tx, req *pb.InviteRequest) error {
 	_, here := conversation.Member(tx, tx.Caller().User)
 	if !here || !inTribe(tx) || len(req.UserIds) > conversation.MaxInvites.Of(tx) {
@@ -134,7 +138,7 @@ func beforeInvite(tx *entity.Tx, req *pb.InviteRequest) error {
 	return requireTribeMembers(tx, append([]string{tx.Caller().User}, req.UserIds...))
 }
 
-// inTribe reports whether this is a group of a tribe.
+// inTribe reports whether this conversation is a group that belongs to a tribe.
 func inTribe(v entity.Viewer) bool {
 	info := conversation.Of(v)
 	return info.GetType() == pb.Conversation_GROUP && info.ParentId != 0
@@ -145,7 +149,7 @@ func beforeEvict(tx *entity.Tx, _ *pb.EvictRequest) error {
 	return nil
 }
 
-// invalidateAdmissions makes the answers of the tribe useless that are on their way to this group.
+// invalidateAdmissions increments the leave count, so that in-flight replies to askTribe are discarded.
 func invalidateAdmissions(tx *entity.Tx) {
 	if inTribe(tx) {
 		row := leaveCounts.Edit(tx)
@@ -154,7 +158,8 @@ func invalidateAdmissions(tx *entity.Tx) {
 	}
 }
 
-// attachGroup runs on the tribe, which has the last word about a new group.
+// attachGroup adds or removes a group in the tribe's list. It rechecks the creator's rights and limits,
+// and dissolves a new group that fails the check.
 func attachGroup(tx *entity.Tx, req *pb.AttachTribeGroupRequest) (*pb.AttachTribeGroupResponse, error) {
 	switch key := (pb.TribeGroupKey{Conversation: req.GroupId}); {
 	case req.Ended && groups.Has(tx, key):
@@ -221,7 +226,7 @@ func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTrib
 	}
 	key := pb.TribeGroupKey{Conversation: req.GroupId}
 	if !groups.Has(tx, key) {
-		return nil, entity.Errorf(entity.NotFound, "this tribe has no such group")
+		return nil, errTribeGroupNotFound
 	}
 	groups.Delete(tx, key)
 	if req.Dissolve {
@@ -233,7 +238,8 @@ func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTrib
 	return &pb.RemoveTribeGroupResponse{}, nil
 }
 
-// detach closes the group, because it was open only to the tribe.
+// detach unlinks the group from its tribe. It also makes the group invite-only, because OPEN would now
+// admit anyone.
 func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupResponse, error) {
 	if info := conversation.Info.Edit(tx); inTribe(tx) && info.DissolvedAt == 0 {
 		info.ParentId, info.JoinRule = 0, pb.JoinRule_INVITED

@@ -16,16 +16,17 @@ import (
 
 const day = 24 * time.Hour
 
-// maxRecords bounds the records of one person in one tribe. Older ones go, so that joining and leaving cannot fill the disk.
+// maxRecords limits a user's membership records per tribe. Older records are deleted, so that repeatedly
+// joining and leaving cannot fill the disk.
 const maxRecords = 20
 
 var (
 	maxOwned = policy.NewInt("max_tribes_owned", 10, policy.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
-		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
+		About: "limits the number of tribes that a user can own, because each can reserve a unique name. Inheriting a tribe from a departing owner can exceed the limit."})
 	maxJoined = policy.NewInt("max_tribes_joined", 100, policy.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
-		About: "bounds the tribes that one person is in. 100, as in Discord."})
+		About: "limits the number of tribes that a user can be a member of. The default matches Discord."})
 	recordTTL = policy.NewDuration("tribe_record_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
-		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
+		About: "is how long a tribe keeps a user's membership history after they leave, so that moderators can recognize returning users."})
 )
 
 var (
@@ -33,18 +34,18 @@ var (
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
 
-// onJoin runs when people come into a tribe or one of its groups, however they join.
+// onJoin validates and records new members of a tribe or tribe group. It runs for every join method.
 func onJoin(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
 		return requireTribeMembers(tx, users)
 	}
 	if conversation.Of(tx).Frozen {
-		return errFrozen()
+		return errTribeNotJoinable
 	}
 	for _, id := range users {
 		m, _ := conversation.Member(tx, id)
 		founds := m.Role == pb.Role_OWNER
-		if id == tx.Caller().User { // Others must not learn how many tribes somebody has: see syncMembership.
+		if id == tx.Caller().User { // An error would leak another user's tribe count; syncMembership checks them.
 			if err := requireRoom(tx, id, founds); err != nil {
 				return err
 			}
@@ -62,9 +63,9 @@ func requireRoom(tx *entity.Tx, id string, founds bool) error {
 	case err != nil:
 		return err
 	case founds && !has.ToOwn:
-		return entity.Errorf(entity.TooLarge, "you can own at most %d tribes", maxOwned.Of(tx))
+		return errTooManyOwnedTribes.With(maxOwned.Of(tx))
 	case !has.ToJoin:
-		return entity.Errorf(entity.TooLarge, "you can be in at most %d tribes; leave one first", maxJoined.Of(tx))
+		return errTooManyJoinedTribes.With(maxJoined.Of(tx))
 	}
 	return nil
 }
@@ -93,7 +94,9 @@ func onMemberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
 	return nil
 }
 
-// recordExit runs while the person still counts as a member. A tribe, or a group of one, ends with its last member.
+// recordExit logs a member's departure and removes them from the tribe's groups. If they are the last
+// member of a tribe or tribe group, it dissolves the conversation. It runs before the member count is
+// decremented.
 func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.ParentId != 0) {
 		tx.Continue(&pb.DisbandRequest{})
@@ -107,8 +110,8 @@ func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	removeFromGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
-// beforeRemove reaches the groups of somebody who has left before their ban, which then has no event, and deletes their messages there
-// if the ban says so. If it is refused, nothing happens.
+// beforeRemove propagates a ban to the tribe's groups. It covers former members, whose ban emits no event,
+// and deletes the user's group messages if requested. If the ban fails, this is rolled back with it.
 func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	m, here := conversation.Member(tx, req.UserId)
 	if m == nil || !isTribe(tx) {
@@ -143,7 +146,7 @@ func record(tx *entity.Tx, member uint32, row *pb.TribeRecord) {
 	recordPlaces.Put(tx, pb.TribeRecordPlaceKey{Record: last.Record}, &pb.TribeRecordPlace{Member: member})
 }
 
-// dropRecords deletes the records of a member, except some of the latest.
+// dropRecords deletes all but the newest keep records of a member.
 func dropRecords(tx *entity.Tx, member uint32, keep int) {
 	var keys []pb.TribeRecordKey
 	for key := range recordRows.Scan(tx, pb.TribeRecordByMember(member)) {
@@ -160,7 +163,7 @@ func expireRecords(tx *entity.Tx, req *pb.ExpireTribeRecordsRequest) (*pb.Expire
 	for _, row := range recordRows.Scan(tx, pb.TribeRecordByMember(req.Member)) {
 		last = row.At
 	}
-	if wait := time.UnixMilli(last).Add(recordTTL.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordTTL.Of(tx) { // The timer has run early.
+	if wait := time.UnixMilli(last).Add(recordTTL.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordTTL.Of(tx) { // The timer fired early.
 		tx.TellAtAnonymous(recordsTimer(req.Member), tx.Now().Add(wait), req)
 	} else {
 		dropRecords(tx, req.Member, 0)
@@ -197,7 +200,7 @@ func membershipLog(v *entity.View, req *pb.MembershipLogRequest) (*pb.Membership
 	return resp, nil
 }
 
-// recordsBefore yields the keys of the records of a user, or of everybody, the latest first.
+// recordsBefore yields the keys of a user's records, newest first. An empty id means all users.
 func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRecordKey] {
 	return func(yield func(pb.TribeRecordKey) bool) {
 		if id == "" {
@@ -217,7 +220,8 @@ func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRe
 	}
 }
 
-// beforeForgetPerson runs after groups has let an erased person leave.
+// beforeForgetPerson deletes an erased user's cases, records and cover image. It runs after the hook in
+// package groups, which handles their departure.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known || !conversation.HasPosts(tx) {
@@ -236,7 +240,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// beforeSetRole refuses to give a tribe to a member who has enough. It runs before the caller has been checked.
+// beforeSetRole rejects transferring a tribe to a member who has reached max_tribes_owned. It runs before
+// SetRole authorizes the caller, so it ignores requests that SetRole will reject.
 func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	_, me, err := require(tx)
 	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER || req.Role != pb.Role_OWNER || req.UserId == me.UserId {
@@ -244,7 +249,7 @@ func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	}
 	has, err := entity.Ask[*pb.CheckTribeLimitsResponse](tx, &pb.CheckTribeLimitsRequest{UserId: req.UserId})
 	if err == nil && !has.ToOwn {
-		return entity.Errorf(entity.Denied, "this person cannot be given a role")
+		return conversation.ErrRoleNotAssignable
 	}
 	return err
 }
@@ -256,7 +261,7 @@ func onRoleChanged(tx *entity.Tx, e *pb.RoleChanged) error {
 	return nil
 }
 
-// The rest runs on users.
+// The handlers below run on user entities.
 
 func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
@@ -266,7 +271,7 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 	if err != nil {
 		return nil, err
 	}
-	const mostCards = 100 // With names and blurs they stay below entity.MaxPageBytes.
+	const mostCards = 100 // Keeps a page, including cover previews, under entity.MaxPageBytes.
 	resp := &pb.ListTribesResponse{}
 	var each []*pb.GetTribeRequest
 	for key := range user.Tribes.ScanAfter(v, nil, pb.OwnTribeKey{Conversation: after}) {
@@ -277,7 +282,7 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 		each = append(each, &pb.GetTribeRequest{ConversationId: key.Conversation})
 	}
 	for _, one := range entity.AskAll[*pb.GetTribeResponse](v, each) {
-		if t := one.Reply; t.GetRole() != pb.Role_ROLE_UNSPECIFIED { // Otherwise a tell is on its way here.
+		if t := one.Reply; t.GetRole() != pb.Role_ROLE_UNSPECIFIED { // Skip a tribe that the user has just left.
 			resp.Tribes = append(resp.Tribes, &pb.TribeCard{
 				ConversationId: t.ConversationId, Name: t.Name, Cover: t.Cover, Visibility: t.Visibility, Members: t.Members, Role: t.Role, EndsAt: t.EndsAt,
 			})
@@ -300,7 +305,8 @@ func capacityOf(v entity.Viewer) *pb.CheckTribeLimitsResponse {
 	return &pb.CheckTribeLimitsResponse{ToJoin: joined < maxJoined.Of(v), ToOwn: owned < maxOwned.Of(v)}
 }
 
-// syncMembership enforces the limits: who has got past them, because somebody has added them or with many calls at once, leaves again.
+// syncMembership updates the user's list of tribes. If a new membership exceeds their limits, because they
+// were added by another user or joined several tribes concurrently, it removes them from that tribe.
 func syncMembership(tx *entity.Tx, req *pb.SyncTribeMembershipRequest) (*pb.SyncTribeMembershipResponse, error) {
 	key := pb.OwnTribeKey{Conversation: req.ConversationId}
 	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
@@ -321,19 +327,19 @@ func onDialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
 	return nil
 }
 
-// check compares the rows of a tribe with each other.
+// check verifies that a tribe's rows are consistent with each other.
 func check(v *entity.View, report func(sentence string)) {
 	t, has := conversation.Tribes.Get(v)
 	info := conversation.Of(v)
 	if has != isTribe(v) {
-		report("only one of the two rows of a tribe is there")
+		report("the Tribe row does not match the conversation type")
 	}
 	if has && info.GetDissolvedAt() == 0 {
 		if (t.Claimed == "") != (info.GetVisibility() == pb.Conversation_HIDDEN) {
-			report("the tribe is hidden and has taken a name, or is shown without one")
+			report("the tribe's name claim does not match its visibility")
 		}
 		if (t.EndsAt != 0) != info.GetFrozen() {
-			report("the tribe is frozen without an end, or has an end and is not frozen")
+			report("the tribe's frozen flag does not match ends_at")
 		}
 	}
 	var ids []uint64
@@ -342,7 +348,7 @@ func check(v *entity.View, report func(sentence string)) {
 	}
 	for key := range copies.Scan(v, nil) {
 		if !slices.Contains(ids, key.Id) {
-			report("the copy of something that was reported has outlived its case")
+			report("a snapshot of reported content has no case")
 		}
 	}
 }

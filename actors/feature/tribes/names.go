@@ -14,16 +14,17 @@ import (
 	"kith/actors/text"
 )
 
-// All names that look alike have one entity, which knows the tribe that has them. Hidden tribes take no names, so
-// a refusal never betrays one. A tribe asks first, and then claims. If another one has come in between, it is hidden.
+// Look-alike names map to one name entity, which records the tribe that claimed them. Hidden tribes claim
+// no name, so a conflict never reveals one. A tribe checks availability first and then claims the name. If
+// it loses a race between those two steps, it becomes hidden.
 
 var names = entity.OneRow[pb.TribeName]()
 
-// takeName makes the tribe have the name that it needs now, if any, and no other.
+// takeName releases the tribe's previous name and claims its current one, unless the tribe is hidden.
 func takeName(tx *entity.Tx, info *pb.Conversation) error {
 	name := ""
 	if info.Visibility != pb.Conversation_HIDDEN {
-		name = "tribe " + hex.EncodeToString(tx.KeyedHash("tribe names", skeleton(info.Name))[:16]) // The space keeps it apart from usernames.
+		name = "tribe " + hex.EncodeToString(tx.KeyedHash("tribe names", skeleton(info.Name))[:16]) // The space prevents collisions with usernames.
 	}
 	t := conversation.Tribes.Edit(tx)
 	if name == t.Claimed {
@@ -36,7 +37,7 @@ func takeName(tx *entity.Tx, info *pb.Conversation) error {
 			return err
 		}
 		if has.ConversationId != 0 && has.ConversationId != tx.Self().ID {
-			return entity.Errorf(entity.Conflict, "another tribe has a name that looks like this one; choose another name, or keep the tribe hidden")
+			return errTribeNameTaken
 		}
 		t.Claimed = name
 		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.ClaimTribeNameRequest{ConversationId: tx.Self().ID, Name: name})
@@ -52,29 +53,32 @@ func freeName(tx *entity.Tx, t *pb.Tribe) {
 	}
 }
 
-// checkMarks are in no name that strangers see.
+// checkMarks are forbidden in the names of listed and public tribes, where they would look like a
+// verification badge.
 const checkMarks = "✓✔✅☑🗸🗹"
 
-// skeleton returns the same for names that people could take for each other: by Unicode's table of confusable characters
-// (UTS 39), without case, and with Chinese in one script. Only what spells the name counts, because a list of all that can hardly
-// be seen is never complete. A name without letters and digits is told by its symbols.
+// skeleton returns a canonical form that is equal for look-alike names. It applies Unicode's confusables
+// table (UTS 39), ignores case, and converts Chinese to simplified characters. It keeps only letters,
+// digits and vowel signs, because a denylist of invisible characters would never be complete. For a name
+// without letters or digits, it keeps symbols instead.
 //
-// Letters are compared as capitals, because the table depends on the case: Cyrillic "В" looks like "B", but "в" not like "b".
+// Letters are compared in uppercase because the table is case-sensitive: Cyrillic "В" looks like "B", but
+// "в" does not look like "b".
 func skeleton(name string) string {
 	name = norm.NFKC.String(strings.Map(withoutTiny, name))
 	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))
 	spelled, last := strings.ContainsFunc(name, isAlphanumeric), rune(0)
 	name = strings.Map(func(r rune) rune {
-		if !isAlphanumeric(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // C++ is not C.
+		if !isAlphanumeric(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // Keep "C++" distinct from "C".
 			return -1
 		}
 		last = r
 		return r
 	}, name)
-	return strings.NewReplacer("I", "L", "M", "RN").Replace(name) // The table has these for one case only.
+	return strings.NewReplacer("I", "L", "M", "RN").Replace(name) // The table maps these in only one letter case.
 }
 
-// withoutTiny drops the raised and lowered characters, which normalising would make letters and digits.
+// withoutTiny drops superscripts and subscripts, which NFKC would turn into ordinary letters and digits.
 func withoutTiny(r rune) rune {
 	if unicode.Is(unicode.Lm, r) && r < '\u3000' || r >= '⁰' && r <= '₎' || strings.ContainsRune("ªº¹²³™℠🅪🅫🅬", r) {
 		return -1
@@ -86,8 +90,8 @@ func isAlphanumeric(r rune) bool {
 	return unicode.In(r, unicode.L, unicode.N) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
 }
 
-// isVowelOf reports whether r is a mark that belongs to the script of the character before it, and spells something there.
-// In the scripts before those of India, marks are accents.
+// isVowelOf reports whether r is a combining mark that is part of the spelling in the preceding
+// character's script, such as an Indic vowel sign. Marks below U+0900 are treated as accents.
 func isVowelOf(before, r rune) bool {
 	return unicode.IsMark(r) && r >= '\u0900' && r>>8 == before>>8 && r != before
 }
@@ -97,8 +101,8 @@ func isPictograph(r rune) bool {
 	return unicode.In(r, unicode.So, unicode.Sm, unicode.Sc) && !strings.ContainsRune(blank, r)
 }
 
-// latinize finds the small letters of other scripts that hide in a mostly Latin name, such as Greek "ν" for "v".
-// Their capitals would not look alike.
+// latinize replaces lowercase look-alikes in a mostly Latin name, such as Greek "ν" for "v". It must run
+// before uppercasing, which removes the resemblance.
 func latinize(name string) string {
 	lead := 0
 	for _, r := range name {
@@ -142,7 +146,7 @@ func nameLost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostRes
 	}
 	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	info.Visibility, info.JoinRule, t.NameLost = pb.Conversation_HIDDEN, pb.JoinRule_INVITED, true
-	freeName(tx, t) // It may have asked again meanwhile, and got it.
+	freeName(tx, t) // A later claim of the same name may have succeeded.
 	conversation.Info.Put(tx, info)
 	conversation.Tribes.Put(tx, t)
 	announce(tx, old, was)

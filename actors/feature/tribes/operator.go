@@ -8,33 +8,35 @@ import (
 	"kith/actors/pb"
 )
 
-// A case for the operator stays in its tribe or page, where each erasure finds it. The tenant has only a list of them, which names nobody.
+// Operator cases are stored in their tribe or page, where user erasure can reach them. The tenant entity
+// keeps only an index without user IDs.
 
 var (
 	waitingCases  = entity.TableBy[pb.OperatorCaseKey]()
 	waitingCounts = entity.OneRow[pb.OperatorCases]()
 )
 
-// isSevere reports whether a reason is more than a tribe should decide alone.
+// isSevere reports whether reports with this reason must always reach the operator.
 func isSevere(reason pb.CaseReport_Reason) bool {
 	return reason == pb.CaseReport_CHILD_SAFETY || reason == pb.CaseReport_ILLEGAL
 }
 
-// needsOperator reports whether only the operator can judge a case, whoever has which role.
+// needsOperator reports whether a case bypasses moderators because it concerns a page or the tribe itself.
 func needsOperator(v entity.Viewer, c *pb.ReportCase) bool {
 	return !isTribe(v) || c.Kind == pb.ReportCase_TRIBE
 }
 
-// syncOperatorQueue brings the operator's list up to date with a case.
+// syncOperatorQueue adds or updates a case in the operator's queue, or removes it if closed is true.
 func syncOperatorQueue(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
 	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.UpdateReportQueueRequest{
 		Row: &pb.OperatorCase{ConversationId: tx.Self().ID, CaseId: id, Kind: c.Kind, At: c.At, Severe: c.Severe}, Closed: closed,
 	})
 }
 
-// The rest runs on the tenant.
+// The functions below run on the tenant entity.
 
-// PendingOperatorCases returns how many cases wait for the operator. v is a view of entity.TenantRef.
+// PendingOperatorCases returns the number of cases in the operator's queue. v must be a view of
+// entity.TenantRef.
 func PendingOperatorCases(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
 
 func updateQueue(tx *entity.Tx, req *pb.UpdateReportQueueRequest) (*pb.UpdateReportQueueResponse, error) {
@@ -56,10 +58,10 @@ func updateQueue(tx *entity.Tx, req *pb.UpdateReportQueueRequest) (*pb.UpdateRep
 }
 
 func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingReportsResponse, error) {
-	_, limit, _ := entity.ParsePage(v, "", req.Limit) // Only a cursor can be wrong.
+	_, limit, _ := entity.ParsePage(v, "", req.Limit) // Cannot fail with an empty cursor.
 	after, ok := entity.SplitCursor(cmp.Or(req.Cursor, entity.JoinCursor(0, 0, 0)), 3)
 	if !ok || after[0] > 1 {
-		return nil, entity.InvalidCursor()
+		return nil, entity.ErrInvalidCursor
 	}
 	resp, last := &pb.WaitingReportsResponse{All: PendingOperatorCases(v)}, pb.OperatorCaseKey{Rank: uint32(after[0]), Id: after[1], Conversation: after[2]}
 	for key, row := range waitingCases.ScanAfter(v, nil, last) {
@@ -72,10 +74,10 @@ func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingRepo
 	return resp, nil
 }
 
-// checkWaiting counts the list again.
+// checkWaiting verifies that the operator's case counts match the queue.
 func checkWaiting(v *entity.View, report func(sentence string)) {
 	n, all := uint32(waitingCases.Count(v, nil)), PendingOperatorCases(v)
 	if n != all.Severe+all.Others {
-		report(fmt.Sprintf("%d cases wait for the operator, but %d are counted", n, all.Severe+all.Others))
+		report(fmt.Sprintf("the operator queue has %d cases, but its counters total %d", n, all.Severe+all.Others))
 	}
 }

@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	// maxReportChars bounds the text of a report, as in Telegram.
+	// maxReportChars limits the length of a report's text. It matches Telegram's limit.
 	maxReportChars = 1024
-	// maxNotices bounds the notices of one person, so that all fit into one reply.
+	// maxNotices limits a user's removal notices, so that they all fit in one response.
 	maxNotices = 40
 )
 
 var (
 	maxReports = policy.NewInt("max_reports_per_day", 50, policy.Setting[int]{Unit: "reports", Min: 1, Max: 200,
-		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
+		About: "limits the number of reports that a user can send per day in tribes and on pages."})
 	reportTTL = policy.NewDuration("report_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 180 * day,
-		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
-			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
+		About: "is how long an undecided report stays open, how long duplicates from its sender are ignored, and how long " +
+			"removal notices are kept. Keep it short, because a report retains a copy of content that its author may have deleted."})
 )
 
 var (
@@ -36,7 +36,7 @@ var (
 	notices      = entity.TableBy[pb.RemovalNoticeKey]()
 )
 
-// report runs on the tribe or the page. Strangers can report, too, what it shows to them.
+// report runs on the tribe or page. Non-members can report anything that is visible to them.
 func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, error) {
 	found, err := reportTarget(tx, req)
 	if err != nil {
@@ -45,11 +45,11 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	about := found.About
 	switch {
 	case about.Accused == tx.Caller().User:
-		return nil, entity.Errorf(entity.Invalid, "you cannot report yourself")
+		return nil, errCannotReportSelf
 	case req.Reason == 0 || pb.CaseReport_Reason_name[int32(req.Reason)] == "":
-		return nil, entity.Errorf(entity.Invalid, "a report needs a reason")
+		return nil, errReportReasonRequired
 	}
-	if err := conversation.ValidateTextField("the text of a report", req.Text, maxReportChars); err != nil {
+	if err := conversation.ValidateTextField("text", req.Text, maxReportChars); err != nil {
 		return nil, err
 	}
 	object := objectOf(tx, found, req.Reason)
@@ -59,7 +59,7 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	case may.Repeated:
 		return &pb.SendReportResponse{}, nil
 	case may.UsedUp:
-		return nil, entity.Errorf(entity.TooLarge, "you have reported a lot today; try again later")
+		return nil, errDailyReportLimitReached
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
 	said := &pb.CaseReport{Reason: req.Reason}
@@ -69,28 +69,30 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	return &pb.SendReportResponse{}, fileReport(tx, found, said)
 }
 
-// mayWrite reports whether the caller's text reaches the moderators: who was banned or blocked could go on writing to them,
-// without a name. A block does not count for a member, or moderators could find out with blocks who reports.
+// mayWrite reports whether the text of the caller's report is shown to moderators. It is false for banned
+// or blocked non-members, who could use reports for anonymous harassment. Blocks are ignored for members,
+// so that moderators cannot use blocks to identify a reporter.
 func mayWrite(tx *entity.Tx, accused string) bool {
 	if _, here := conversation.Member(tx, tx.Caller().User); here {
 		return true
 	}
 	readers := caseModerators(tx, accused)
-	if conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || len(readers) > entity.QueryAsks.Of(tx)/2 { // Not all could be asked.
+	if conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || len(readers) > entity.QueryAsks.Of(tx)/2 { // Too many moderators to check.
 		return false
 	}
 	return len(user.WithoutBlockers(tx, readers)) == len(readers)
 }
 
-// reportTarget returns what a report is about, if the caller can see it.
+// reportTarget returns a new case and a snapshot for the reported item, or an error if the caller cannot
+// see the item.
 func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
 	switch info := conversation.Of(tx); {
 	case req.Seq != 0 && req.UserId != "" || req.Seq == 0 && req.PlaceId != 0:
-		return nil, entity.Errorf(entity.Invalid, "report either a message, by its seq, or a member, by their user_id")
+		return nil, entity.ErrFieldInvalid.With("seq", "is required with place_id, and cannot be combined with user_id")
 	case req.PlaceId >= 1<<entity.NumberBits || req.PlaceId == tx.Self().ID:
-		return nil, entity.Errorf(entity.Invalid, "place_id must be the id of a thread or a group, or 0 for a post")
+		return nil, entity.ErrFieldInvalid.With("place_id", "must be the ID of a thread or group, or 0 for a post")
 	case req.ItemId != 0 && (req.Seq == 0 || req.PlaceId != 0):
-		return nil, entity.Errorf(entity.Invalid, "item_id needs the seq of an album, and no place_id")
+		return nil, entity.ErrFieldInvalid.With("item_id", "requires the album's seq, and cannot be combined with place_id")
 	case !conversation.HasPosts(tx) || info.DissolvedAt != 0:
 		return nil, conversation.ErrNotFound
 	case req.Seq == 0 && req.UserId == "" && isTribe(tx):
@@ -103,7 +105,7 @@ func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedRe
 			return nil, err
 		}
 		if !membershipsOverlap(tx, me, req.UserId) {
-			return nil, entity.Errorf(entity.NotFound, "this person is not a member of this tribe")
+			return nil, errTribeMemberNotFound
 		}
 		return &pb.QuoteReportedResponse{About: &pb.ReportCase{Kind: pb.ReportCase_PERSON, Accused: req.UserId}}, nil
 	}
@@ -114,14 +116,14 @@ func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedRe
 		}
 		return nil, err
 	}
-	if m, _ := conversation.Member(tx, found.About.Accused); m == nil && found.About.Accused != "" { // They are being erased.
+	if m, _ := conversation.Member(tx, found.About.Accused); m == nil && found.About.Accused != "" { // The author is being erased.
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
 	return found, nil
 }
 
-// membershipsOverlap reports whether somebody is a member, or has left since another came: otherwise people would leave just in time.
-// Who was here before is only for moderators to know.
+// membershipsOverlap reports whether the user id is a member, or left after me joined. This stops users
+// from evading reports by leaving, without revealing earlier members to non-moderators.
 func membershipsOverlap(v entity.Viewer, me *pb.Member, id string) bool {
 	lastRecord := func(m *pb.Member) (last uint64) {
 		for key := range recordRows.Scan(v, pb.TribeRecordByMember(m.Number)) {
@@ -143,11 +145,12 @@ func reportedMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReporte
 	return entity.Ask[*pb.QuoteReportedResponse](tx, &pb.QuoteReportedRequest{ConversationId: req.PlaceId, Seq: req.Seq, TribeId: tx.Self().ID})
 }
 
-// copyOfTribe returns a case about the tribe, for somebody who knows of it. Who was banned may have most to say.
+// copyOfTribe returns a case about the tribe itself. A hidden tribe can be reported only by invitees and
+// by current or former members, including banned users.
 func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	info := conversation.Of(tx)
 	if m, _ := conversation.Member(tx, tx.Caller().User); m == nil && info.Visibility == pb.Conversation_HIDDEN {
-		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Without an answer there is none.
+		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Treat an error as no invitation.
 		if !slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == tx.Self().ID }) {
 			return nil, conversation.ErrNotFound
 		}
@@ -157,7 +160,8 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	return profileSnapshot(about, t.Cover, info.Name, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement), nil
 }
 
-// copyOfPage returns a case about the page, with what the caller sees of its owner. Only those learn its id who are shown something of it.
+// copyOfPage returns a case about the page, with the owner's profile as the caller sees it. It needs no
+// access check, because users learn a page's ID only by seeing its content.
 func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	owner := conversation.Of(tx).PageOf
 	if owner == "" {
@@ -168,7 +172,7 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 		return nil, err
 	}
 	p := card.GetPerson()
-	if p == nil { // They are being erased.
+	if p == nil { // The owner is being erased.
 		return nil, conversation.ErrNotFound
 	}
 	var avatar *pb.Image
@@ -178,7 +182,8 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	return profileSnapshot(&pb.ReportCase{Kind: pb.ReportCase_PAGE, Accused: owner}, avatar, strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username, p.Bio), nil
 }
 
-// profileSnapshot completes a case about a whole tribe or page. Its copy is a post with an image, which may be nil, and a paragraph for each text.
+// profileSnapshot builds the snapshot for a case about a whole tribe or page: a post with an optional
+// image and one paragraph per text.
 func profileSnapshot(about *pb.ReportCase, image *pb.Image, texts ...string) *pb.QuoteReportedResponse {
 	post := &pb.Post{Text: &pb.Text{Text: strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "\n\n")}}
 	if image != nil {
@@ -189,7 +194,8 @@ func profileSnapshot(about *pb.ReportCase, image *pb.Image, texts ...string) *pb
 	return &pb.QuoteReportedResponse{About: about, Content: content}
 }
 
-// quote runs on a thread or a group. For a case it also runs on the tribe or the page.
+// quote returns a snapshot of a reported message in a thread or group. With req.OfCase, it returns a
+// forwarded message's current content, and can also run on a tribe or page.
 func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
 	if req.OfCase && conversation.MessageExists(v, req.Seq) {
 		if sent := v.Event(req.Seq).Body.(*pb.MessageSent); sent.Forwarded != nil {
@@ -202,18 +208,19 @@ func quote(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedRespo
 	about := &pb.ReportCase{Kind: pb.ReportCase_COMMENT, PlaceId: req.ConversationId, Seq: req.Seq, Post: conversation.Of(v).Post}
 	if inTribe(v) {
 		if _, here := conversation.Member(v, v.Caller().User); !here && conversation.ModeratesParentTribe(v, v.Caller().User) {
-			return nil, conversation.ErrNotFound // The case would give them files that they can no longer fetch.
+			return nil, conversation.ErrNotFound // A case would restore their access to the group's files.
 		}
 		about.Kind = pb.ReportCase_MESSAGE
 	}
 	return copyOf(v, about)
 }
 
-// copyOf completes a case about a message of this conversation.
+// copyOf fills in about from the reported message in this conversation, and returns it with a snapshot of
+// the content.
 func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, error) {
 	read := conversation.Message
 	if about.Kind == pb.ReportCase_POST {
-		read = conversation.Post // Also for strangers.
+		read = conversation.Post // Allows non-members to report public posts.
 	}
 	event, message, err := read(v, about.Seq)
 	switch {
@@ -223,7 +230,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 		return nil, conversation.ErrRevoked.With(about.Seq)
 	}
 	about.Accused, about.EditedAt = event.By, message.EditedAt
-	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
+	if message.Forwarded != nil { // Do not copy: erasing the original author would not reach the copy.
 		about.Forwarded = true
 		for _, ref := range conversation.Files(message.Content) {
 			about.Lent = append(about.Lent, forwardedFileHash(v, ref))
@@ -236,12 +243,13 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	return &pb.QuoteReportedResponse{About: about, Content: message.Content}, nil
 }
 
-// forwardedFileHash returns what a case has in place of the ref of a forwarded file, which would lead to its owner.
+// forwardedFileHash returns the hash that a case stores instead of a forwarded file's ref, which would
+// identify the file's owner.
 func forwardedFileHash(v entity.Viewer, ref string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("reported files", ref))
 }
 
-// copyOfItem returns a case about an item of an album. Its copy is an image or a video with its caption.
+// copyOfItem returns a case about an album item, with the image or video and its caption as the snapshot.
 func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedResponse, error) {
 	entry, err := conversation.AlbumItem(v, key)
 	if err != nil {
@@ -259,8 +267,9 @@ func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedRespons
 	}}, nil
 }
 
-// objectOf returns a number for what a case is about. The reporter's row has only that, so it names nobody.
-// A severe reason makes another one, so that it reaches the operator also after a lighter report.
+// objectOf returns a keyed hash of the reported item, which deduplicates reports without identifying the
+// reported user. Severe reasons hash differently, so that a user can escalate an item they have already
+// reported.
 func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseReport_Reason) uint64 {
 	about := found.About
 	what := fmt.Sprint(v.Self().ID, about.PlaceId, about.Seq, about.EditedAt)
@@ -280,7 +289,7 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 	return binary.BigEndian.Uint64(v.KeyedHash("reported objects", what)) >> (64 - entity.NumberBits)
 }
 
-// The rest runs on users.
+// The handlers below run on user entities.
 
 func mayReport(v *entity.View, req *pb.MaySendReportRequest) (*pb.MaySendReportResponse, error) {
 	quota, _ := reportQuotas.Get(v)
@@ -322,8 +331,9 @@ func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalRespo
 	return &pb.NotifyRemovalResponse{}, nil
 }
 
-// maySeeReason reports whether the user is shown the caller's reason. It is a moderator's own words to one person, and anybody can
-// found a tribe. So it must not be a way around a block, or to a minor.
+// maySeeReason reports whether this user is shown the moderator's reason for a removal. The reason is free
+// text, and anyone can become a moderator by creating a tribe, so it must respect blocks and the contact
+// rules for minors.
 func maySeeReason(tx *entity.Tx) bool {
 	by := tx.Caller()
 	if user.IsMinor(tx) && !by.IsTenant() {

@@ -1,13 +1,14 @@
-// Package tribes implements communities: conversations whose messages are posts. Membership, roles
-// and bans are in package groups.
+// Package tribes implements communities: conversations whose messages are posts. Membership, roles and
+// bans are in package groups.
 //
-// tribes.go creates and edits tribes, names.go rejects confusable names, members.go keeps the
-// membership log, groups.go manages a tribe's groups, and dissolve.go ends a tribe. reports.go and
-// cases.go implement the moderation queue, and operator.go escalation to the server's operator.
+// tribes.go creates and edits tribes, names.go rejects confusable names, members.go maintains the
+// membership log, groups.go manages a tribe's groups, and dissolve.go deletes tribes. reports.go and
+// cases.go implement the moderation queue, and operator.go escalates cases to the server's operator.
 package tribes
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -87,26 +88,26 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"}, "item_id": {"0", "0", "0", "1"},
 }}}
 
-// Limits in characters.
+// Length limits in characters.
 const (
-	minNameChars        = 2 // 2 to 100, as in Discord
+	minNameChars        = 2 // the name limits match Discord's
 	maxNameChars        = 100
-	maxDescriptionChars = 1000 // a screen of a phone
-	maxRulesChars       = 4000 // as long as a message
-	maxQuestionChars    = 300  // a few sentences
+	maxDescriptionChars = 1000 // about one phone screen
+	maxRulesChars       = 4000 // about the maximum length of a message
+	maxQuestionChars    = 300
 )
 
 const (
-	// homeResolution makes a home area about 36 km² large: a town, and not a street.
+	// homeResolution is the H3 resolution of a home area. At about 36 km², a cell identifies a town but
+	// not a street.
 	homeResolution = 6
 )
 
 var counts = entity.OneRow[pb.TribeCounts]()
 
-// create needs no permission: anybody may found a tribe.
 func create(tx *entity.Tx, req *pb.CreateTribeRequest) (*pb.CreateTribeResponse, error) {
 	if conversation.Info.Has(tx) {
-		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a conversation")
+		return nil, entity.ErrRequestIDReused
 	}
 	conversation.Info.Put(tx, &pb.Conversation{
 		Type: pb.Conversation_TRIBE, CreatedAt: tx.Now().UnixMilli(), Name: req.Name,
@@ -148,7 +149,7 @@ func get(v *entity.View, req *pb.GetTribeRequest) (*pb.GetTribeResponse, error) 
 	return resp, nil
 }
 
-// shownToStranger reports whether this is a tribe that the caller may know of without being in it.
+// shownToStranger reports whether this is a tribe whose profile the caller may see without being a member.
 func shownToStranger(v *entity.View, link string) bool {
 	switch info := conversation.Of(v); {
 	case !isTribe(v) || info.DissolvedAt != 0 || info.Members == 0:
@@ -190,7 +191,8 @@ func change(tx *entity.Tx, req *pb.ChangeTribeRequest) (*pb.ChangeTribeResponse,
 	return &pb.ChangeTribeResponse{}, nil
 }
 
-// announce emits what has changed since the tribe had these rows.
+// announce compares the tribe with its previous rows, old and was, and writes admin log entries and events
+// for the changes.
 func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 	info := conversation.Of(tx)
 	t, _ := conversation.Tribes.Get(tx)
@@ -202,7 +204,7 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 	} {
 		conversation.AuditSetting(tx, text[0], text[1], text[2])
 	}
-	if !proto.Equal(was.Cover, t.Cover) { // Without its ref, which would outlive an erased owner.
+	if !proto.Equal(was.Cover, t.Cover) { // Omit the ref, which would outlive the uploader's erasure.
 		conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: "cover"})
 	}
 	if info.Name != old.Name || info.JoinRule != old.JoinRule || !proto.Equal(info.Permissions, old.Permissions) {
@@ -213,7 +215,7 @@ func announce(tx *entity.Tx, old *pb.Conversation, was *pb.Tribe) {
 	}
 }
 
-// apply stores the fields that a request sets, and no others.
+// apply validates and stores the fields that are set in req.
 func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 	old, info, t := conversation.Of(tx), conversation.Info.Edit(tx), conversation.Tribes.Edit(tx)
 	if cmp.Or(req.Visibility, info.Visibility) != info.Visibility {
@@ -262,41 +264,43 @@ func defaultJoinRule(visibility pb.Conversation_Visibility) pb.JoinRule {
 
 func validate(t *pb.Tribe) error {
 	if len(t.Tags) > conversation.MaxTags {
-		return entity.Errorf(entity.TooLarge, "a tribe has at most %d tags", conversation.MaxTags)
+		return errTooManyTribeTags.With(conversation.MaxTags)
 	}
 	if err := conversation.ValidateTags(t.Tags); err != nil {
 		return err
 	}
 	if area, ok := geo.Parse(t.Home); t.Home != "" && (!ok || area.Res() != homeResolution || area.String() != t.Home) {
-		return entity.Errorf(entity.Invalid, "home must be an H3 cell of resolution %d, in lower case", homeResolution)
+		return entity.ErrFieldInvalid.With("home", fmt.Sprintf("must be a lowercase H3 cell of resolution %d", homeResolution))
 	}
 	return cmp.Or(
-		conversation.ValidateTextField("the description", t.Description, maxDescriptionChars),
-		conversation.ValidateTextField("the text of the rules", t.Rules, maxRulesChars),
-		conversation.ValidateTextField("the question", t.Question, maxQuestionChars))
+		conversation.ValidateTextField("description", t.Description, maxDescriptionChars),
+		conversation.ValidateTextField("rules", t.Rules, maxRulesChars),
+		conversation.ValidateTextField("question", t.Question, maxQuestionChars))
 }
 
-// mayOpen returns an error if strangers would come to see somebody with a role who has not chosen the tribe.
+// mayOpen returns an error if opening the tribe would publicly expose an admin who was added and never
+// chose to participate.
 func mayOpen(tx *entity.Tx, old, info *pb.Conversation) error {
 	if info.JoinRule == pb.JoinRule_OPEN && old.JoinRule != pb.JoinRule_OPEN && !conversation.MayShowAdmins(tx) {
-		return entity.Errorf(entity.Denied, "the tribe cannot be opened while somebody has a role who was added and has not chosen to take part")
+		return errTribeHasInactiveAdmins
 	}
 	return nil
 }
 
-// requireAdult keeps minors from calling strangers to where they are.
+// requireAdult returns an error if the caller is a minor. It guards the settings that would help strangers
+// find them.
 func requireAdult(tx *entity.Tx) error {
 	if tx.Caller().IsTenant() {
 		return nil
 	}
 	me, err := entity.Ask[*pb.PersonStatusResponse](tx, &pb.PersonStatusRequest{UserId: tx.Caller().User})
 	if me.GetMinor() {
-		return entity.Errorf(entity.Denied, "only adults can show a tribe to strangers, or give it a home area")
+		return errTribeSettingAdultsOnly
 	}
 	return err
 }
 
-// setCover counts the cover as a use of its file, to which file_ttl does not apply.
+// setCover replaces the tribe's cover, and reserves the file so that file_ttl does not delete it.
 func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	if ref == t.Cover.GetMedia().GetRef() {
 		return nil
@@ -306,7 +310,7 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 		return nil
 	}
 	if !conversation.IsFile(ref) {
-		return entity.Errorf(entity.Invalid, "the cover must be a picture that you have uploaded to this server")
+		return errInvalidTribeCover
 	}
 	image, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
 	if err != nil {
@@ -325,7 +329,7 @@ func dropCover(tx *entity.Tx, t *pb.Tribe) {
 	}
 }
 
-// onGroupChanged holds Groups.Change to the rules of tribes.
+// onGroupChanged applies tribe validation to changes made with Groups.Change.
 func onGroupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	if !isTribe(tx) {
 		return nil
@@ -333,24 +337,24 @@ func onGroupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	return validateAndClaimName(tx)
 }
 
-// validateAndClaimName checks the settings that the tribe has now, and takes or frees its name.
+// validateAndClaimName validates the tribe's stored settings, then claims or releases its name.
 func validateAndClaimName(tx *entity.Tx) error {
 	info := conversation.Of(tx)
 	switch n := utf8.RuneCountInString(info.Name); {
 	case n < minNameChars || n > maxNameChars:
-		return entity.Errorf(entity.Invalid, "the name of a tribe has %d to %d characters", minNameChars, maxNameChars)
+		return errInvalidTribeNameLength.With(minNameChars, maxNameChars)
 	case strings.ContainsFunc(info.Name, func(r rune) bool { return user.IsLayoutControl(r) || unicode.Is(unicode.Bidi_Control, r) }):
-		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain control characters")
+		return errTribeNameControlCharacters
 	case info.Visibility != pb.Conversation_HIDDEN && strings.ContainsAny(info.Name, checkMarks):
-		return entity.Errorf(entity.Invalid, "the name of a tribe must not contain a check mark, which would look as if it were verified")
+		return errTribeNameCheckMark
 	case skeleton(info.Name) == "":
-		return entity.Errorf(entity.Invalid, "the name of a tribe needs a letter, a digit or a symbol")
+		return errTribeNameBlank
 	case pb.Conversation_Visibility_name[int32(info.Visibility)] == "":
-		return entity.Errorf(entity.Invalid, "there is no visibility %d", info.Visibility)
+		return entity.ErrFieldInvalid.With("visibility", "must be HIDDEN, LISTED or PUBLIC")
 	case info.Visibility == pb.Conversation_HIDDEN && info.JoinRule != pb.JoinRule_INVITED:
-		return entity.Errorf(entity.Invalid, "a hidden tribe is only for people with an invitation or a link")
+		return errHiddenTribeInviteOnly
 	case info.HistoryHidden:
-		return entity.Errorf(entity.Invalid, "a tribe cannot hide its history: each post says who may read it")
+		return entity.ErrFieldInvalid.With("history_hidden", "is not supported in tribes; set readers on each post instead")
 	}
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return err
@@ -368,19 +372,21 @@ func mayFetchFile(v *entity.View, req *pb.MayFetchTribeFileRequest) (*pb.MayFetc
 
 func isTribe(v entity.Viewer) bool { return conversation.Of(v).GetType() == pb.Conversation_TRIBE }
 
-// require returns the tribe and the caller's row in it, or an error if they are not a member of a tribe.
+// require returns the tribe and the caller's membership. It returns an error if the caller is not a member
+// or the conversation is not a tribe.
 func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	me, err := conversation.RequireMember(v)
 	switch {
 	case err != nil:
 		return nil, nil, err
 	case !isTribe(v):
-		return nil, nil, entity.Errorf(entity.Invalid, "this conversation is not a tribe")
+		return nil, nil, errTribeRequired
 	}
 	return conversation.Of(v), me, nil
 }
 
-// requireModerator is require for whoever may delete what others have written. The tenant also judges pages, and tribes that have ended.
+// requireModerator returns an error unless the caller has the DELETE_MESSAGES right in this tribe. The
+// tenant can also moderate pages and dissolved tribes.
 func requireModerator(v entity.Viewer) error {
 	if v.Caller().IsTenant() && conversation.HasPosts(v) {
 		return nil
