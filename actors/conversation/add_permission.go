@@ -7,10 +7,12 @@ import (
 	"kith/actors/pb"
 )
 
-// Whoever was only added has not chosen a conversation. These functions ask people before something is done in their name.
+// A member who was added by another user never agreed to join. The functions in this file check such a
+// member's privacy settings before an action exposes them.
 
-// MayShowAdmins reports whether the caller could add all others who have a role, and were only added or have
-// blocked whoever added them.
+// MayShowAdmins reports whether the caller may expose the list of admins. Every other admin who is not an
+// active member, or who has blocked the user that added them, must allow the caller to add them to groups.
+// Server keys are always allowed.
 func MayShowAdmins(tx *entity.Tx) bool {
 	if tx.Caller().Key() != "" || tx.Caller().IsTenant() {
 		return true
@@ -29,8 +31,9 @@ func MayShowAdmins(tx *entity.Tx) bool {
 	return len(Addable(tx, asked, nil)) == len(asked)
 }
 
-// Blockers returns those of some members who have blocked whoever has added them, or another person, who may be "".
-// With exceptAdmins, only the latter counts for an admin. Whoever does not answer is none: a failure must not dissolve the
+// Blockers returns the given members who have blocked either the user that added them or the user other,
+// which may be empty. If exceptAdmins is set, admins are checked only against other. A failed query counts
+// as no block, so that a failure cannot cause a conversation to be dissolved.
 func Blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) (they []string) {
 	var asks []*pb.PersonStatusRequest
 	for _, id := range members {
@@ -53,8 +56,8 @@ func Blockers(tx *entity.Tx, members []string, other string, exceptAdmins bool) 
 	return slices.Compact(they)
 }
 
-// Addable asks users whether the caller may add them. acquainted lists those who share a
-// conversation with the caller.
+// Addable returns the users whose privacy settings allow the caller to add them. acquainted lists the
+// users who share a conversation with the caller.
 func Addable(tx *entity.Tx, users, acquainted []string) (willing []string) {
 	var each []*pb.MayAddRequest
 	for _, user := range users {
@@ -68,7 +71,7 @@ func Addable(tx *entity.Tx, users, acquainted []string) (willing []string) {
 	return willing
 }
 
-// IsActiveMember reports whether a user is a member who was not only added.
+// IsActiveMember reports whether user is a current member who joined voluntarily or has sent a message.
 func IsActiveMember(v entity.Viewer, user string) bool {
 	return len(ActiveMembers(v, []string{user})) > 0
 }

@@ -7,63 +7,64 @@ import (
 	"kith/actors/pb"
 )
 
-// MaxAlbumItemsPerCall bounds the items that one call adds to an album: as many as a message has.
+// MaxAlbumItemsPerCall limits the items that one call can add to an album. It matches the limit for a
+// message.
 const MaxAlbumItemsPerCall = maxAlbum
 
-// AlbumEntries has the items of albums. Only the feature albums writes them.
+// AlbumEntries stores album items. Only the albums feature writes to it.
 var AlbumEntries = entity.TableBy[pb.AlbumEntryKey]()
 
 // AlbumFilter decides which items of one album are visible to a user who can read its post.
 type AlbumFilter struct {
 	reader  *Reader
-	kind    pb.Readers_Kind // as which the people who have added items judge them; 0: they see only their own
-	creator string          // user id of whoever has made the album; empty: they were erased
+	kind    pb.Readers_Kind // the audience to check with each uploader; 0 if the viewer sees only their own items
+	creator string          // user ID of the album's creator; empty if erased
 
-	Moderates bool // They can remove all items, and no block hides one from them.
+	Moderates bool // the viewer can remove any item, and sees all items regardless of blocks
 }
 
-// AlbumFilter returns the AlbumFilter of an album that the person reads.
+// AlbumFilter returns the filter for the album at seq. The viewer must be able to read its post.
 func (r *Reader) AlbumFilter(seq uint64) AlbumFilter {
 	b := AlbumFilter{reader: r, creator: r.v.Event(seq).By}
 	row, _ := PostSettings.Get(r.v, pb.PostSettingsKey{Seq: seq})
 	switch member := isCurrent(r.member); {
-	case member && row.GetKind() > pb.Readers_MEMBERS: // No moderator reads it, so a minor sees only what friends have added.
+	case member && row.GetKind() > pb.Readers_MEMBERS: // The album is unmoderated, so minors see only items from friends.
 		b.kind = pb.Readers_CHOSEN
 	case member:
 		b.kind, b.Moderates = pb.Readers_MEMBERS, Can(r.v, r.member, pb.Right_DELETE_MESSAGES)
-	case row.GetKind() == pb.Readers_PUBLIC && r.CanVisit(): // Otherwise they have made the album, and have left.
+	case row.GetKind() == pb.Readers_PUBLIC && r.CanVisit(): // The only other reader is a creator who has left.
 		b.kind = pb.Readers_PUBLIC
 	}
 	return b
 }
 
-// IsUploader reports whether the person has added an item.
+// IsUploader reports whether the viewer added the item.
 func (b AlbumFilter) IsUploader(entry *pb.AlbumEntry) bool {
 	return entry.By == b.reader.member.GetNumber()
 }
 
-// SeesOthers reports whether the person can see any items but their own.
+// SeesOthers reports whether the viewer can see items that other users added.
 func (b AlbumFilter) SeesOthers() bool { return b.kind != 0 }
 
-// Sees reports whether the person sees an item.
+// Sees reports whether the item is visible to the viewer.
 func (b AlbumFilter) Sees(entry *pb.AlbumEntry) bool {
 	switch by := Name(b.reader.v, entry.By); {
-	case by == "": // They are being erased.
+	case by == "": // The uploader is being erased.
 		return false
 	case b.IsUploader(entry) || b.Moderates:
 		return true
 	case b.kind == 0 || entry.Hidden:
 		return false
-	case by == b.creator: // They were asked about the post.
+	case by == b.creator: // The creator's privacy rules were already checked for the post.
 		return true
-	case b.kind == pb.Readers_MEMBERS && b.creator == b.reader.who.User: // Otherwise a block would leave under their name what they cannot remove.
+	case b.kind == pb.Readers_MEMBERS && b.creator == b.reader.who.User: // Ignore blocks, so that creators can remove any item from their album.
 		return true
 	default:
 		return b.reader.authorAllows(by, b.kind, entry.At)
 	}
 }
 
-// InAlbum reports whether the message at seq is an album in which the caller sees a file.
+// InAlbum reports whether the album at seq contains the file ref in an item that the caller can see.
 func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 	if _, _, err := Post(v, seq); err != nil {
 		return false
@@ -77,7 +78,7 @@ func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 	return false
 }
 
-// AlbumItem returns an item that the caller sees.
+// AlbumItem returns an album item, or ErrAlbumItemNotFound if it is missing or hidden from the caller.
 func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
 	if _, _, err := Post(v, key.Seq); err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func AlbumItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.AlbumEntry, error) {
 	return nil, ErrAlbumItemNotFound
 }
 
-// ContentOf returns an image or a video as the content of a message.
+// ContentOf wraps an album's image or video as message content.
 func ContentOf(item *pb.Album_Item) *pb.Content {
 	if video := item.GetVideo(); video != nil {
 		return &pb.Content{Type: &pb.Content_Video{Video: video}}

@@ -13,20 +13,24 @@ import (
 	"kith/actors/policy"
 )
 
-// The admin log is the only place where the words of an edited or revoked message can outlive it. So it keeps them only
-// where members are told so, and never those that would have to go for another reason before the entry does.
+// The admin log is the only place that retains the original content of edited and revoked messages. It
+// does so only where this is disclosed to members, and never for content that must be deleted before the
+// entry expires.
 
 var keepsOriginals = policy.NewBool("admin_log_originals", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"chatters": true, "kaliu": true},
-	About: "lets the moderators of large groups, channels and tribes read for 48 hours what a message said before it was edited or revoked. " +
-		"false: its words are gone at once. chatters, kaliu: their rules say so."})
+	About: "lets moderators of large groups, channels and tribes read the original content of edited and revoked messages for " +
+		"48 hours. If false, the content is deleted immediately. The chatters and kaliu profiles enable it because their " +
+		"rules require it."})
 
 const (
 	// adminLogTTL is how long an entry is shown, as in Telegram.
 	adminLogTTL = 48 * time.Hour
-	// purgeSlack is how much later it is deleted at most, so that one Step deletes the entries of some minutes.
+	// purgeSlack is the longest delay before an expired entry is deleted. The delay lets one Step purge
+	// several minutes of entries.
 	purgeSlack = 4 * time.Minute
-	// adminLogBatch is the number of entries that one Step or query reads. Each can have two messages.
+	// adminLogBatch limits the entries that one Step or query reads. An entry can be as large as two
+	// messages.
 	adminLogBatch = 200
 )
 
@@ -35,23 +39,26 @@ var (
 	adminLogHead = entity.OneRow[pb.AdminLogHead]()
 )
 
-// Audit writes an entry into the admin log, if the conversation has one. It adds the time and the caller. Call it before the event
-// of the change: only those who can read that event see the entry. The person in it must have a row that leads here.
+// Audit appends act to the admin log, if the conversation has one, and fills in the time and the caller.
+// Call it before emitting the corresponding event, because the entry is visible only to members who can
+// read that event. The user in act.UserId must have a row that refers to this conversation, so that
+// erasure finds the entry.
 func Audit(tx *entity.Tx, act *pb.AdminLogEntry) { audit(tx, &pb.AdminLogRow{Act: act}) }
 
-// AuditFromChild is Audit for a tell that says what its caller has done under this tribe.
+// AuditFromChild is like Audit, but for a tell from a conversation nested in this tribe. It attributes the
+// entry to the tell's caller.
 func AuditFromChild(tx *entity.Tx, act *pb.AdminLogEntry) {
 	audit(tx, &pb.AdminLogRow{Act: act, By: lookupMember(tx, tx.Caller()).GetNumber()})
 }
 
-// AuditSetting notes that a setting has changed, if it has.
+// AuditSetting logs a setting change, unless from equals to.
 func AuditSetting(tx *entity.Tx, name, from, to string) {
 	if from != to {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: name, From: from, To: to})
 	}
 }
 
-// AuditSettings notes which of the settings that groups and tribes share have changed.
+// AuditSettings logs changes to the settings that are common to groups and tribes.
 func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
 	settings := func(c *pb.Conversation) [][2]string {
 		p := c.Permissions
@@ -67,8 +74,8 @@ func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
 	}
 }
 
-// AuditMessage notes that the caller is about to edit a message or, without a new content, to revoke it. Where the original
-// is not kept, what people do to their own messages is nobody's business.
+// AuditMessage logs that the caller is about to edit a message, or to revoke it if after is nil. Changes
+// to the caller's own messages are logged only if the original content is retained.
 func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, after *pb.Content) {
 	row := &pb.AdminLogRow{Act: &pb.AdminLogEntry{What: pb.AdminLogEntry_DELETED, UserId: message.By, Seq: message.Seq}}
 	if after != nil {
@@ -82,7 +89,8 @@ func AuditMessage(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent, af
 	audit(tx, row)
 }
 
-// OriginalsRetention returns for how long moderators can read what was edited or revoked here.
+// OriginalsRetention returns how long the admin log retains the original content of edited and revoked
+// messages, or 0 if it does not.
 func OriginalsRetention(v entity.Viewer) time.Duration {
 	if info := Of(v); keepsOriginals.Of(v) && IsManaged(info) && (info.Large || info.Type != pb.Conversation_GROUP) {
 		return adminLogTTL
@@ -98,7 +106,7 @@ func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent)
 	case life != policy.Unlimited && tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack > life:
 		return false
 	}
-	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // Or else its author was erased.
+	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // In all other cases, the author was erased.
 }
 
 func audit(tx *entity.Tx, row *pb.AdminLogRow) {
@@ -113,14 +121,15 @@ func audit(tx *entity.Tx, row *pb.AdminLogRow) {
 	if head.Last++; head.Last == 1 {
 		tx.TellAtAnonymous(nil, tx.Now().Add(adminLogTTL+purgeSlack), &pb.PurgeAdminLogRequest{})
 	} else if last, _ := adminLog.Get(tx, pb.AdminLogRowKey{Number: head.Last - 1}); last.GetAct().GetAt() > row.Act.At {
-		tx.TellAtAnonymous(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock was set back, so the timer may be too late for this entry.
+		tx.TellAtAnonymous(nil, tx.Now(), &pb.PurgeAdminLogRequest{}) // The clock moved backward, so the scheduled purge may be too late.
 	}
 	adminLogHead.Put(tx, head)
 	adminLog.Put(tx, pb.AdminLogRowKey{Number: head.Last}, row)
 }
 
-// AdminLog returns the entries before a number that the caller may see and that a filter lets through, the latest
-// first, and the cursor of the next page. The caller's right to the log must have been checked.
+// AdminLog returns a page of entries, newest first, and the cursor of the next page. It includes entries
+// numbered below before (0 for the first page) that match wanted and are visible to the caller. It does
+// not check the SEE_LOG right.
 func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLogEntry) bool) (page []*pb.AdminLogEntry, cursor string) {
 	if before == 0 {
 		before = math.MaxUint64
@@ -132,10 +141,11 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 		}
 		act := row.Act.CloneVT()
 		if act.By = Name(v, row.By); act.What == pb.AdminLogEntry_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
-			act.By = act.UserId // They may have had no number yet.
+			act.By = act.UserId // The joining user may not have had a member number yet.
 		}
 		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(scope, reader, row) {
-			// A tenant reads no messages. And the policy may have changed, or the author their mind.
+			// Hide the content from tenant callers, who may not read messages, and if the policy or the
+			// post's audience has changed since the entry was written.
 			if v.Caller().IsTenant() || OriginalsRetention(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || IsRestrictedPost(v, act.Seq)) {
 				act.Before, act.After = nil, nil
 			}
@@ -149,7 +159,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 	return page, ""
 }
 
-// canSeeEntry reports whether a viewer could have seen what an entry is about.
+// canSeeEntry reports whether the viewer had access to the events that an entry refers to.
 func canSeeEntry(scope entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
 	missed := func(seq uint64) bool { return seq != 0 && !scope.Covers(seq) }
 	switch author := row.Act.UserId; {
@@ -159,23 +169,26 @@ func canSeeEntry(scope entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
 		return true
 	case !HasPosts(r.v):
 		return scope.Allows(row.Act.Seq)
-	default: // Nobody may read a revoked post, so this asks what CanRead would have asked.
+	default: // CanRead rejects all revoked posts, so repeat its other checks here.
 		return author == "" || author == r.who.User || Can(r.v, r.member, pb.Right_DELETE_MESSAGES) || r.askAuthor(author, pb.Readers_MEMBERS).GetYes()
 	}
 }
 
-// isEntryExpired is also true of what was written by a clock that was ahead.
+// isEntryExpired reports whether an entry is past its TTL, or is dated in the future because the clock was
+// wrong.
 func isEntryExpired(v entity.Viewer, act *pb.AdminLogEntry) bool {
 	at := time.UnixMilli(act.At)
 	return v.Now().Sub(at) >= adminLogTTL || at.After(v.MaxNow().Add(purgeSlack))
 }
 
-// PurgeAdminLog deletes a page of old entries, and sets the timer for the next. The sweep of the kernel would be up to eight hours late.
+// PurgeAdminLog deletes a batch of expired entries and schedules the next purge. It uses its own timer
+// because the kernel's sweep can run up to 8 hours late.
 func PurgeAdminLog(tx *entity.Tx) {
-	var stay pb.AdminLogRowKey // the first entry that stays
+	var stay pb.AdminLogRowKey // the first entry to keep
 	oldest, looked := int64(math.MaxInt64), 0
 	for key, row := range adminLog.Scan(tx, nil) {
-		// If the clock was set back, an entry may be older than one before it. Then that one is too old as well.
+		// Timestamps can be out of order if the clock moved backward. An entry that is past its TTL
+		// implies that all earlier entries are too.
 		if aged := tx.Now().Sub(time.UnixMilli(row.Act.At)) >= adminLogTTL; aged || oldest == math.MaxInt64 && isEntryExpired(tx, row.Act) {
 			stay.Number, oldest = key.Number+1, math.MaxInt64
 		} else {

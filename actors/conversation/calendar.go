@@ -9,33 +9,34 @@ import (
 	"kith/actors/pb"
 )
 
-// CalendarPath is the beginning of the path of every calendar.
+// CalendarPath is the URL path prefix of calendar feeds.
 const CalendarPath = "/calendar/"
 
-// CalendarSecretBytes is the length of the secret in the address of a calendar.
+// CalendarSecretBytes is the length of the secret in a calendar URL.
 const CalendarSecretBytes = 16
 
-// A CalendarAddress says whose calendar a program wants. The feature meetups gives it out, and the gateway reads it.
+// A CalendarAddress identifies a calendar feed. The meetups feature encodes it in a URL, and the gateway
+// parses it.
 type CalendarAddress struct {
 	Owner  entity.Ref
-	Tribe  uint64 // 0: all of their own meetups
+	Tribe  uint64 // 0 selects all of the owner's meetups
 	Secret [CalendarSecretBytes]byte
 }
 
-// calendarBytes is an address as it is in a path.
+// calendarBytes is the binary layout of a CalendarAddress in a URL path.
 type calendarBytes struct {
 	Tenant      uint32
 	User, Tribe uint64
 	Secret      [CalendarSecretBytes]byte
 }
 
-// Path returns the address on this server.
+// Path returns the calendar's URL path.
 func (a CalendarAddress) Path() string {
-	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Secret}) // Its size is fixed.
+	packed, _ := binary.Append(nil, binary.BigEndian, calendarBytes{uint32(a.Owner.Tenant), a.Owner.ID, a.Tribe, a.Secret}) // Cannot fail for a fixed-size struct.
 	return CalendarPath + base64.RawURLEncoding.EncodeToString(packed) + ".ics"
 }
 
-// ParseCalendarPath is the reverse of Path.
+// ParseCalendarPath parses a path produced by Path, and reports whether it is valid.
 func ParseCalendarPath(path string) (a CalendarAddress, ok bool) {
 	var b calendarBytes
 	packed, err := base64.RawURLEncoding.DecodeString(strings.TrimSuffix(strings.TrimPrefix(path, CalendarPath), ".ics"))

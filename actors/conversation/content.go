@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"fmt"
 	"slices"
 	"sort"
 	"strconv"
@@ -16,18 +17,18 @@ import (
 // mention is the type of a text entity that mentions a user.
 const mention = "mention"
 
-// ValidateContent checks the size of a content, and the fields that every client relies on.
-// It accepts types that this server does not know, which are stored as they are. own names the
-// types of content that the calling feature has declared and now sends itself.
+// ValidateContent checks the size of c and the fields that clients rely on. Unknown content types are
+// accepted and stored unchanged. own lists the content types that the calling feature has declared; their
+// ContentRules are skipped.
 func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	p := v.Policy()
-	if err := validateSize(p, "message", c); err != nil {
+	if err := validateSize(p, c); err != nil {
 		return err
 	}
 	switch t := c.GetType().(type) {
 	case nil:
 		if len(c.ProtoReflect().GetUnknown()) == 0 {
-			return entity.Errorf(entity.Invalid, "a message needs content")
+			return entity.ErrFieldRequired.With("content")
 		}
 		return nil
 	case *pb.Content_Text:
@@ -49,31 +50,31 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	case *pb.Content_Sticker:
 		return validateMedia(t.Sticker.GetMedia())
 	case *pb.Content_Link:
-		return nonEmpty(t.Link.GetUrl(), "a link needs a url")
+		return nonEmpty(t.Link.GetUrl(), "link.url")
 	case *pb.Content_Location:
 		return validateLocation(t.Location)
 	case *pb.Content_Live:
-		return entity.Errorf(entity.Denied, "a live location begins with Live.Start")
+		return errLiveLocationNotSendable
 	case *pb.Content_Contact:
-		return nonEmpty(t.Contact.GetName(), "a contact needs a name")
+		return nonEmpty(t.Contact.GetName(), "contact.name")
 	case *pb.Content_Custom:
 		return validateCustom(v, t.Custom, own)
 	}
 	return nil
 }
 
-// validateText checks the length of a text, in UTF-16 units or in bytes as the policy says,
-// and its entities.
+// validateText checks a text's entities and its length, which the policy limits in UTF-16 code units or
+// bytes.
 func validateText(v entity.Viewer, t *pb.Text, own []string) error {
 	p := v.Policy()
-	units := len(t.GetText()) // An upper bound, which is enough for most texts and saves 0.3 µs.
+	units := len(t.GetText()) // The byte length is an upper bound that suffices for most texts and saves 0.3 µs.
 	if len(t.GetEntities()) > 0 || units > maxTextUTF16.Of(p) {
 		units = UTF16Units(t.GetText())
 	}
 	if t.GetText() == "" {
-		return entity.Errorf(entity.Invalid, "a text must not be empty")
+		return errTextEmpty
 	}
-	if err := validateLength(p, "text", t.Text, units); err != nil {
+	if err := validateLength(p, t.Text, units); err != nil {
 		return err
 	}
 	return validateEntities(v, t.Entities, units, own)
@@ -83,39 +84,39 @@ func validatePost(v entity.Viewer, post *pb.Post, own []string) error {
 	units := UTF16Units(post.GetText().GetText())
 	switch {
 	case !HasPosts(v):
-		return entity.Errorf(entity.Invalid, "a post can only be sent in a tribe or on a page")
+		return errPostContentNotAllowed
 	case units == 0 && len(post.GetItems()) == 0 && post.GetLink() == nil:
-		return entity.Errorf(entity.Invalid, "a post needs a text, a picture or a link")
+		return errPostEmpty
 	case units > maxPostUTF16.Of(v):
-		return entity.Errorf(entity.TooLarge, "a post has at most %d UTF-16 units, this one has %d", maxPostUTF16.Of(v), units)
+		return errPostTooLong.With(maxPostUTF16.Of(v))
 	case len(post.Items) > maxPostItems:
-		return entity.Errorf(entity.TooLarge, "a post has at most %d pictures or films", maxPostItems)
+		return errTooManyPostItems.With(maxPostItems)
 	case post.Link != nil && post.Link.Url == "":
-		return entity.Errorf(entity.Invalid, "a link needs a url")
+		return entity.ErrFieldRequired.With("link.url")
 	}
 	return firstError(validateItems(v.Policy(), post.Items), validateEntities(v, post.Text.GetEntities(), units, own))
 }
 
 func validateShared(link *pb.SharedPost) error {
 	if min(link.GetConversationId(), link.GetSeq()) == 0 || max(link.ConversationId, link.Seq) >= 1<<entity.NumberBits {
-		return entity.Errorf(entity.Invalid, "a shared post needs the conversation_id and the seq of a post")
+		return entity.ErrFieldInvalid.With("shared_post", "must have a valid conversation_id and seq")
 	}
 	return nil
 }
 
-// validateEntities refuses marks that are too many, not within a text of so many units, or
-// against the rules of a feature.
+// validateEntities checks the number of text entities, their bounds and their ContentRules. units is the
+// length of the text in UTF-16 code units.
 func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own []string) error {
 	if len(entities) > maxEntities.Of(v) {
-		return entity.Errorf(entity.TooLarge, "a text has at most %d entities, this one has %d", maxEntities.Of(v), len(entities))
+		return errTooManyTextEntities.With(maxEntities.Of(v))
 	}
 	mentions := 0
 	for i, e := range entities {
 		switch end := uint64(e.Offset) + uint64(e.Length); {
 		case e.Type == "":
-			return entity.Errorf(entity.Invalid, "entity %d needs a type", i)
+			return entity.ErrFieldRequired.With(fmt.Sprintf("entities[%d].type", i))
 		case e.Length == 0 || end > uint64(units):
-			return entity.Errorf(entity.Invalid, "entity %d is not within the text, which has %d UTF-16 units", i, units)
+			return entity.ErrFieldInvalid.With(fmt.Sprintf("entities[%d]", i), fmt.Sprintf("must be a non-empty range within the text (%d UTF-16 code units)", units))
 		case e.Type == mention:
 			mentions++
 		}
@@ -124,48 +125,48 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 		}
 	}
 	if mentions > maxMentions.Of(v) {
-		return entity.Errorf(entity.TooLarge, "a text has at most %d mentions, this one has %d", maxMentions.Of(v), mentions)
+		return errTooManyMentions.With(maxMentions.Of(v))
 	}
 	return nil
 }
 
-// ValidateDraft checks a draft, which has the limits of a message.
+// ValidateDraft checks a draft against the same limits as a message.
 func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) error {
 	units := UTF16Units(text)
-	return firstError(validateLength(v.Policy(), "draft", text, units), validateEntities(v, entities, units, nil),
-		validateSize(v.Policy(), "draft", &pb.Text{Text: text, Entities: entities}))
+	return firstError(validateLength(v.Policy(), text, units), validateEntities(v, entities, units, nil),
+		validateSize(v.Policy(), &pb.Text{Text: text, Entities: entities}))
 }
 
-// validateSize also bounds the size as JSON, because a dialog with its last messages has to fit into a
-// frame. Otherwise one message would stop the sync of everybody who receives it.
-func validateSize(p *policy.Policy, noun string, m entity.Message) error {
+// validateSize limits the size of m both as protobuf and as JSON. A dialog and its latest messages must
+// fit in one frame, so a single oversized message would block sync for every recipient.
+func validateSize(p *policy.Policy, m entity.Message) error {
 	size, most := m.SizeVT(), maxContentBytes.Of(p)
 	switch escaped := most + most/2; {
 	case size > most:
-		return entity.Errorf(entity.TooLarge, "a %s has at most %d bytes, this one has %d", noun, most, size)
+		return errMessageTooLarge.With(most)
 	case size*entity.MaxEscape > escaped && entity.EncodedSize(m) > escaped:
-		return entity.Errorf(entity.TooLarge, "this %s has too many control characters or quotation marks; send data as base64", noun)
+		return errTooManyEscapedCharacters
 	}
 	return nil
 }
 
-func validateLength(p *policy.Policy, noun, text string, units int) error {
+func validateLength(p *policy.Policy, text string, units int) error {
 	if most := maxTextBytes.Of(p); most > 0 && len(text) > most {
-		return entity.Errorf(entity.TooLarge, "a %s has at most %d bytes, this one has %d", noun, most, len(text))
+		return errMessageTooLarge.With(most)
 	}
 	if most := maxTextUTF16.Of(p); most > 0 && units > most {
-		return entity.Errorf(entity.TooLarge, "a %s has at most %d UTF-16 units, this one has %d", noun, most, units)
+		return errMessageTooLong.With(most)
 	}
 	return nil
 }
 
-// TruncateText returns the longest beginning of a text that a message can have, whatever its characters are.
+// TruncateText returns the longest prefix of text that fits in a message, allowing for JSON escaping.
 func TruncateText(v entity.Viewer, text string) string {
-	const around = 64 // bytes of protobuf and JSON
+	const around = 64 // protobuf and JSON overhead, in bytes
 	fits := func(n int) bool {
 		t := entity.Truncate(text, n)
-		return validateLength(v.Policy(), "text", t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
-			validateSize(v.Policy(), "message", pb.TextContent(t)) == nil
+		return validateLength(v.Policy(), t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
+			validateSize(v.Policy(), pb.TextContent(t)) == nil
 	}
 	if fits(len(text)) {
 		return text
@@ -173,7 +174,7 @@ func TruncateText(v entity.Viewer, text string) string {
 	return entity.Truncate(text, sort.Search(len(text), func(n int) bool { return !fits(n + 1) }))
 }
 
-// PlainText returns the text or the caption of a content.
+// PlainText returns the text or caption of c, or "" if it has neither.
 func PlainText(c *pb.Content) string {
 	switch t := c.GetType().(type) {
 	case *pb.Content_Text:
@@ -192,7 +193,7 @@ func PlainText(c *pb.Content) string {
 	return ""
 }
 
-// TextOf returns the text of a content that can have entities, or nil.
+// TextOf returns the formatted text of a text message or post, and nil for other content.
 func TextOf(c *pb.Content) *pb.Text {
 	if post := c.GetPost(); post != nil {
 		return post.Text
@@ -200,7 +201,8 @@ func TextOf(c *pb.Content) *pb.Text {
 	return c.GetText()
 }
 
-// MentionedUsers returns the user ids that a message mentions, in the order of the text and each once. A forwarded text mentions nobody.
+// MentionedUsers returns the distinct user IDs that a message mentions, in order. It returns nil for a
+// forwarded message.
 func MentionedUsers(sent *pb.MessageSent) (ids []string) {
 	for _, part := range TextOf(sent.GetContent()).GetEntities() {
 		if part.Type == mention && sent.Forwarded == nil && !slices.Contains(ids, part.Value) {
@@ -210,7 +212,7 @@ func MentionedUsers(sent *pb.MessageSent) (ids []string) {
 	return ids
 }
 
-// UTF16Units returns the length of a text in UTF-16 units, which clients use.
+// UTF16Units returns the length of s in UTF-16 code units, the unit of offsets and lengths in the API.
 func UTF16Units(s string) (n int) {
 	for _, r := range s {
 		n += utf16.RuneLen(r)
@@ -220,22 +222,22 @@ func UTF16Units(s string) (n int) {
 
 func validateCaption(p *policy.Policy, s string) error {
 	if n := UTF16Units(s); n > maxCaptionUTF16.Of(p) {
-		return entity.Errorf(entity.TooLarge, "a caption has at most %d UTF-16 units, this one has %d", maxCaptionUTF16.Of(p), n)
+		return errCaptionTooLong.With(maxCaptionUTF16.Of(p))
 	}
 	return nil
 }
 
-// validateLocation checks the coordinates. The condition is negated so that it refuses NaN, too.
+// validateLocation checks the coordinates. The condition is negated so that it also rejects NaN.
 func validateLocation(l *pb.Location) error {
 	if lat, long := l.GetLatitude(), l.GetLongitude(); !(lat >= -90 && lat <= 90 && long >= -180 && long <= 180) {
-		return entity.Errorf(entity.Invalid, "a location has a latitude from -90 to 90 and a longitude from -180 to 180")
+		return ErrInvalidCoordinates
 	}
 	return nil
 }
 
-func nonEmpty(s, sentence string) error {
+func nonEmpty(s, field string) error {
 	if s == "" {
-		return entity.Errorf(entity.Invalid, "%s", sentence)
+		return entity.ErrFieldRequired.With(field)
 	}
 	return nil
 }
@@ -249,8 +251,8 @@ func firstError(errs ...error) error {
 	return nil
 }
 
-// FormatDuration formats a duration for people: in the largest unit that divides it. Up to two days
-// are given in hours.
+// FormatDuration formats d in English, in the largest unit that divides it evenly, such as "5 minutes".
+// One and two days are formatted as hours.
 func FormatDuration(d time.Duration) string {
 	for _, unit := range []struct {
 		name string
@@ -267,13 +269,19 @@ func FormatDuration(d time.Duration) string {
 	return d.String()
 }
 
-// ValidateTextField checks a text that is no message, such as a description. noun begins the sentence of a refusal.
-func ValidateTextField(noun, text string, mostChars int) error {
+// DurationLabel returns d as an error parameter: whole seconds in Params, and English in the message.
+func DurationLabel(d time.Duration) entity.Label {
+	return entity.Label{Value: int64(d / time.Second), Text: FormatDuration(d)}
+}
+
+// ValidateTextField checks that a multiline field, such as a description, has at most mostChars characters
+// and no control characters other than newlines. field names it in the error.
+func ValidateTextField(field, text string, mostChars int) error {
 	switch {
 	case utf8.RuneCountInString(text) > mostChars:
-		return entity.Errorf(entity.TooLarge, "%s has at most %d characters", noun, mostChars)
+		return entity.ErrFieldTooLong.With(field, mostChars)
 	case hasControl(text, '\n'):
-		return entity.Errorf(entity.Invalid, "%s must not contain control characters except newlines", noun)
+		return entity.ErrFieldInvalid.With(field, "must not contain control characters except newlines")
 	}
 	return nil
 }

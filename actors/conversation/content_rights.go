@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// RequireContent returns an error if the caller may send messages, but not with this content. The feature groups calls it
-// for each message and each edit. A text without a link reads no row.
+// RequireContent returns an error if the caller lacks a right that c requires, such as SEND_LINKS. The
+// groups feature calls it for every message and edit. It reads no rows for text without links.
 func RequireContent(v entity.Viewer, c *pb.Content) error {
 	needs := RequiredRights(c)
 	if needs == 0 {
@@ -19,7 +19,7 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 	}
 	me := participant(v, v.Caller())
 	if !isCurrent(me) {
-		return nil // No member sends it, but the server.
+		return nil // The server is the sender.
 	}
 	for _, right := range (needs &^ RightsOf(v, me)).List() {
 		return RequireRight(v, me, right)
@@ -27,11 +27,12 @@ func RequireContent(v entity.Viewer, c *pb.Content) error {
 	return nil
 }
 
-// RequiredRights returns the rights that a content needs besides SEND. A poll is a text, so its feature asks for SEND_POLLS.
+// RequiredRights returns the rights other than SEND that are needed to send c. Polls are stored as text,
+// so the polls feature checks SEND_POLLS itself.
 func RequiredRights(c *pb.Content) (needs Rights) {
 	texts := [2]string{PlainText(c)}
 	switch t := c.GetType().(type) {
-	case nil: // Nobody knows what a newer client shows of it.
+	case nil: // A newer client could render an unknown type as anything.
 		return NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_VIDEOS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
 		needs = rightsForEntities(t.Text.GetEntities())
@@ -77,7 +78,7 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 			needs |= NewRights(pb.Right_SEND_VOICE)
 		case *pb.File:
 			needs |= NewRights(pb.Right_SEND_FILES)
-		default: // A sticker, or the image of a link.
+		default: // A sticker or a link preview image.
 			if s.media != nil {
 				needs |= NewRights(pb.Right_SEND_IMAGES)
 			}
@@ -86,7 +87,8 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 	return needs
 }
 
-// RequireNameRights returns an error if the name or the announcement of a group in a tribe has a link that a member may not send.
+// RequireNameRights returns an error if name or announcement contains a link and m lacks SEND_LINKS. It
+// applies only to groups in a tribe.
 func RequireNameRights(v entity.Viewer, m *pb.Member, name, announcement string) error {
 	if Of(v).ParentId == 0 || !hasLink(name) && !hasLink(announcement) {
 		return nil

@@ -8,12 +8,12 @@ import (
 	"kith/actors/policy"
 )
 
-// Content declares a type of content that belongs to a feature: Custom messages and text entities
-// with this type. Types that no feature declares are stored as they are.
+// Content declares a content type that a feature owns. The rules apply to Custom messages and text
+// entities of that type. Undeclared types are stored unchanged.
 func Content(name string, rules ContentRules) entity.Part { return entity.Define(name, rules) }
 
-// ContentRules check what clients send of a type of content. Without a function, only the
-// feature sends it: see ValidateContent. The functions must be pure.
+// ContentRules validate client input for a content type. If a function is nil, only the owning feature can
+// send that form of the type; see ValidateContent. The functions must be pure.
 type ContentRules struct {
 	Custom func(p *policy.Policy, data string) error      // checks the data of a Custom message
 	Mark   func(p *policy.Policy, e *pb.TextEntity) error // checks a text entity
@@ -23,11 +23,11 @@ func validateCustom(v entity.Viewer, c *pb.Custom, own []string) error {
 	rules, declared := entity.Defined[ContentRules](v, c.GetType())
 	switch {
 	case c.GetType() == "":
-		return entity.Errorf(entity.Invalid, "a custom message needs a type")
+		return entity.ErrFieldRequired.With("custom.type")
 	case !declared || slices.Contains(own, c.Type):
 		return nil
 	case rules.Custom == nil:
-		return entity.Errorf(entity.Denied, "clients cannot send messages of type %q", c.Type)
+		return errReservedContentType.With(c.Type)
 	}
 	return rules.Custom(v.Policy(), c.Data)
 }
@@ -38,26 +38,25 @@ func validateMark(v entity.Viewer, e *pb.TextEntity, own []string) error {
 	case !declared || slices.Contains(own, e.Type):
 		return nil
 	case rules.Mark == nil:
-		return entity.Errorf(entity.Denied, "clients cannot send text entities of type %q", e.Type)
+		return errReservedTextEntityType.With(e.Type)
 	}
 	return rules.Mark(v.Policy(), e)
 }
 
-// Sendable reports whether clients can send a content. If not, they cannot edit it either.
+// Sendable reports whether clients can send c. Content that they cannot send cannot be edited either.
 func Sendable(v entity.Viewer, c *pb.Content) bool {
 	sent, err := Copy(v, c)
 	return err == nil && sent == c
 }
 
-// Copy returns the content of a message for another conversation. A text loses the entities that
-// clients cannot send, because the rows of their feature stay with the original. Other content
-// that clients cannot send is refused.
+// Copy prepares c for forwarding. It strips text entities that clients cannot send, because their
+// feature's rows are not copied. It returns an error for other content that cannot be forwarded.
 func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 	if c.GetImage().GetOnce() {
-		return nil, entity.Errorf(entity.Denied, "a picture that opens once cannot be forwarded")
+		return nil, errViewOnceNotForwardable
 	}
 	if c.GetLive() != nil {
-		return nil, entity.Errorf(entity.Denied, "a live location cannot be forwarded")
+		return nil, errLiveLocationNotForwardable
 	}
 	if custom := c.GetCustom(); custom != nil {
 		return c, validateCustom(v, custom, nil)

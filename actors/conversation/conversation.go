@@ -20,18 +20,18 @@ var (
 	Admins         = entity.TableBy[pb.StaffKey]()         // current admins, and the owner
 	Numbers        = entity.TableBy[pb.MemberNumberKey]()
 
-	// The feature groups writes these.
+	// Bans and Attributes are written by the groups feature.
 	Bans       = entity.TableBy[pb.BanKey]()
 	Attributes = entity.TableBy[pb.MemberAttributesKey]()
 
-	Tribes = entity.OneRow[pb.Tribe]() // The feature tribes writes it.
+	Tribes = entity.OneRow[pb.Tribe]() // written by the tribes feature
 
 	Hidden       = entity.TableBy[pb.HiddenMessageKey]()
 	HiddenCounts = entity.TableBy[pb.HiddenCountKey]()
 )
 
-// Of returns the conversation's own row, or nil if it does not exist. The getters of nil
-// return zero values.
+// Of returns the conversation's properties, or nil if it does not exist. The getters are safe to call on
+// nil.
 func Of(v entity.Viewer) *pb.Conversation {
 	info, _ := Info.Get(v)
 	return info
@@ -45,14 +45,14 @@ func RequireMember(v entity.Viewer) (*pb.Member, error) {
 	case isCurrent(m):
 		return m, nil
 	case len(m.GetReadable()) > 0 && Of(v).GetType() == pb.Conversation_DIRECT:
-		return nil, entity.Errorf(entity.Denied, "you have closed this conversation: unblock the other person, or open it again")
+		return nil, errDirectChatClosed
 	default:
 		return nil, ErrNotFound
 	}
 }
 
-// RequireReader is like RequireMember but also accepts former members, who may still read
-// what was said while they were there.
+// RequireReader is like RequireMember, but also accepts former members, who can still read the messages
+// from before they left.
 func RequireReader(v entity.Viewer) (*pb.Member, error) {
 	m := participant(v, v.Caller())
 	if len(m.GetReadable()) == 0 {
@@ -61,8 +61,8 @@ func RequireReader(v entity.Viewer) (*pb.Member, error) {
 	return m, nil
 }
 
-// RequireMemberOrBlocker is like RequireMember, but also accepts somebody who has blocked the other person of a
-// direct conversation: they need not hear from them again to take back or protect their own words.
+// RequireMemberOrBlocker is like RequireMember, but also accepts a user who has blocked their peer in a
+// direct conversation. Such a user can revoke or protect their messages without unblocking the peer.
 func RequireMemberOrBlocker(v entity.Viewer) (*pb.Member, error) {
 	if Of(v).GetType() == pb.Conversation_DIRECT && !HasPendingRequest(v, lookupMember(v, v.Caller())) {
 		return RequireReader(v)
@@ -73,21 +73,21 @@ func RequireMemberOrBlocker(v entity.Viewer) (*pb.Member, error) {
 // RequireSender returns the caller's member row, or an error if they may not send messages.
 func RequireSender(v entity.Viewer) (*pb.Member, error) { return Require(v, pb.Right_SEND) }
 
-// Member returns a current or former member by their user id, or nil, and whether they are
-// a current one.
+// Member returns the row of a current or former member, or nil, and reports whether the membership is
+// current.
 func Member(v entity.Viewer, userID string) (*pb.Member, bool) {
 	m := lookupMember(v, v.Person(userID))
 	return m, isCurrent(m)
 }
 
-// lookupMember returns the row of a current or former member, or nil. If the conversation was
-// dissolved, the member has left, even if their stored row does not say so yet.
+// lookupMember returns the row of a current or former member, or nil. In a dissolved conversation it
+// returns everyone as a former member, even if the stored row has not been updated yet.
 func lookupMember(v entity.Viewer, c entity.Caller) *pb.Member {
 	if c.IsTenant() {
 		return tenantMember(v)
 	}
 	m, ok := Members.Get(v, pb.MemberKey{User: c.Number})
-	if !ok || m.UserId != c.User { // Another user with the same number is not a member.
+	if !ok || m.UserId != c.User { // Guard against user number collisions.
 		return nil
 	}
 	if at := Of(v).GetDissolvedAt(); at != 0 && isCurrent(m) {
@@ -97,8 +97,8 @@ func lookupMember(v entity.Viewer, c entity.Caller) *pb.Member {
 	return m
 }
 
-// tenantMember returns what stands for a server key that acts as the tenant: an owner without a number and
-// without a row. Only methods with the option as_tenant meet it.
+// tenantMember returns a synthetic owner, with no member number or stored row, for a server key that acts
+// as the tenant. Only methods with the as_tenant option have such callers.
 func tenantMember(v entity.Viewer) *pb.Member {
 	if info := Of(v); info == nil || info.DissolvedAt != 0 || info.Type == pb.Conversation_ROOM {
 		return nil

@@ -9,20 +9,19 @@ import (
 	"kith/actors/pb"
 )
 
-// Each of the two people in a direct conversation has a side. Whoever has a closed side is a
-// former member, but no event says so: both read the same log, and an event would show the other
-// person that they were blocked. So neither the number of members, nor receipts, nor anything
-// else may differ for them from a person who is just quiet.
+// Each user in a direct conversation has a side. A user whose side is closed is a former member, but no
+// event records the change: both users read the same log, so an event would reveal a block. To the peer, a
+// closed side must be indistinguishable from an inactive user, including in member counts and receipts.
 
-// InitDirect adds the two people of a new direct conversation, and emits said. asks means that the
-// other person has to accept before me can see anything of them.
+// InitDirect adds both users to a new direct conversation and emits the event said. side is the initial
+// side of other. If asks is set, other's activity stays hidden until they accept the message request.
 func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
 	if err := activateMember(tx, info, me, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
 	if side == pb.Side_CLOSED {
-		enrollClosed(tx, info, other) // Their number says nothing about their side.
+		enrollClosed(tx, info, other) // Assign a member number anyway, so that numbers do not reveal a closed side.
 	} else if err := activateMember(tx, info, other, pb.Role_MEMBER, pb.Admission_HOW_UNSPECIFIED, 1); err != nil {
 		return err
 	}
@@ -39,7 +38,8 @@ func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Si
 	return nil
 }
 
-// enrollClosed adds somebody who hears nothing of the conversation. Their erasure still has to find it.
+// enrollClosed adds user with a closed side. The user sees no dialog, but their entity records the
+// conversation so that erasure can find it.
 func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
 	key, m := editOrCreateMember(tx, info, user)
 	Members.Put(tx, key, m)
@@ -58,7 +58,7 @@ func SideOf(v entity.Viewer, m *pb.Member) pb.Side {
 	}
 }
 
-// ClosedAt returns the people of a direct conversation whose sides were closed at any of some events.
+// ClosedAt returns the users of a direct conversation whose side was closed at any of the given seqs.
 func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
 	if info := Of(v); info.GetType() != pb.Conversation_DIRECT || info.Members == 2 && slices.Min(seqs) >= info.LatestFrom {
 		return nil
@@ -71,12 +71,12 @@ func ClosedAt(v entity.Viewer, seqs ...uint64) (users []string) {
 	return users
 }
 
-// SetSide changes the side of a member of a direct conversation. A side that was closed reads from
-// now on. gone removes the dialog of the member.
+// SetSide changes m's side in a direct conversation. Reopening a side does not reveal the messages sent
+// while it was closed. If gone is set, m's dialog is removed.
 func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	info := Info.Edit(tx)
 	if gone && isCurrent(m) && peerReusesErasedID(tx, m) {
-		gone = false // It is the chat with an erased person again.
+		gone = false // The dialog reverts to the old chat with the erased user.
 		defer tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogPeerErasedRequest{ConversationId: tx.Self().ID})
 	}
 	switch closed := side == pb.Side_CLOSED; {
@@ -102,12 +102,12 @@ func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	return nil
 }
 
-// closeSide makes a member a former one without an event.
+// closeSide ends user's membership without emitting an event.
 func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
 	if head := tx.Head().Seq; m.Readable[len(m.Readable)-1].From > head {
-		m.Role, m.Readable = pb.Role_ROLE_UNSPECIFIED, m.Readable[:len(m.Readable)-1] // Nothing was sent since they returned.
+		m.Role, m.Readable = pb.Role_ROLE_UNSPECIFIED, m.Readable[:len(m.Readable)-1] // Nothing was sent since the side reopened.
 	} else {
 		closeAt(m, head)
 	}
@@ -118,17 +118,18 @@ func closeSide(tx *entity.Tx, info *pb.Conversation, user string) {
 	info.Members--
 }
 
-// DiscardHistory takes all messages out of what a member with a closed side may read. The other person keeps them.
+// DiscardHistory removes all messages from the readable ranges of m, whose side must be closed. The peer
+// keeps the messages.
 func DiscardHistory(tx *entity.Tx, m *pb.Member) {
-	const opened = 1 // The seq of the event with which the two have met. It shows that they know each other.
+	const opened = 1 // The opening event stays readable as evidence that the users know each other.
 	key := memberKey(tx, m.UserId)
 	m = Members.Edit(tx, key)
 	m.Readable = upTo(m.Readable, opened)
 	putMember(tx, key, m)
 }
 
-// showMarker writes the marker of a member again. So a device that synchronizes learns how far
-// they had read before others could see it. Expired messages count as read, also without a marker.
+// showMarker rewrites m's read marker, so that the peer's next sync picks up the previously hidden read
+// position. It creates a marker if messages have expired, because those count as read.
 func showMarker(tx *entity.Tx, m *pb.Member) {
 	if key := (pb.ReadMarkerKey{Member: m.Number}); Markers.Has(tx, key) || lastExpired.Has(tx) {
 		Markers.Put(tx, key, Markers.Edit(tx, key))
@@ -143,8 +144,8 @@ func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.S
 	})
 }
 
-// ResetSide gives a member their side for somebody who has the user id of the erased person with whom
-// they had this conversation. The arguments are those of InitDirect.
+// ResetSide reinitializes m's side when a new account reuses the user ID of m's erased peer. side and asks
+// are as in InitDirect.
 func ResetSide(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 	info := Info.Edit(tx)
 	unwanted := side == pb.Side_CLOSED && (info.Asked == m.Number || len(m.Readable) == 0)
@@ -153,14 +154,15 @@ func ResetSide(tx *entity.Tx, m *pb.Member, side pb.Side, asks bool) error {
 		info.Asked, info.AskedOrdinal = m.Number, tx.Head().Ordinal
 	}
 	Info.Put(tx, info)
-	if side == pb.Side_CLOSED && !isCurrent(m) || side == pb.Side_ASKED && isCurrent(m) { // For the latter, see AnnounceRequest.
+	if side == pb.Side_CLOSED && !isCurrent(m) || side == pb.Side_ASKED && isCurrent(m) { // AnnounceRequest handles the ASKED case.
 		return nil
 	}
 	return SetSide(tx, m, side, unwanted)
 }
 
-// AnnounceRequest is for a Step that has sent a message. If it is the first of a request from somebody who has the id of
-// an erased person, the other one's dialog becomes that request. Until then it stays their old chat.
+// AnnounceRequest turns the recipient's old dialog into a message request when an account that reuses an
+// erased user's ID sends its first message. Call it after sending a message; it does nothing in other
+// cases.
 func AnnounceRequest(tx *entity.Tx) {
 	if info := Of(tx); info.Asked == 0 || info.Erased == 0 || tx.Head().Ordinal != info.AskedOrdinal+1 {
 		return
@@ -173,7 +175,7 @@ func AnnounceRequest(tx *entity.Tx) {
 	}
 }
 
-// Peer returns the other person in a direct conversation, or nil if this is not one.
+// Peer returns the other member of a direct conversation, or nil for other conversation types.
 func Peer(v entity.Viewer, me *pb.Member) *pb.Member {
 	if Of(v).GetType() != pb.Conversation_DIRECT {
 		return nil
@@ -182,10 +184,10 @@ func Peer(v entity.Viewer, me *pb.Member) *pb.Member {
 	return other
 }
 
-// peerOf returns the number of the other person in a direct conversation. After somebody was erased,
-// whoever has the same user id later gets a new number.
+// peerOf returns the member number of m's peer in a direct conversation. An account that reuses an erased
+// user's ID has a new number.
 func peerOf(v entity.Viewer, m *pb.Member) uint32 {
-	const both = 1 + 2 // The sum of the first two numbers.
+	const both = 1 + 2 // the sum of the two initial member numbers
 	info := Of(v)
 	if info.GetErased() == 0 {
 		return both - m.Number
@@ -198,8 +200,8 @@ func peerOf(v entity.Viewer, m *pb.Member) uint32 {
 	return 0
 }
 
-// Readmit gives the two people of a direct conversation a number if they have none, because
-// somebody with the same user id was erased. Their sides are closed until they are turned.
+// Readmit re-enrolls the users of a direct conversation who have no member row because an earlier account
+// with their ID was erased. Their sides start out closed.
 func Readmit(tx *entity.Tx, users ...string) {
 	info := Info.Edit(tx)
 	if info.Type != pb.Conversation_DIRECT || info.Erased == 0 {
@@ -213,27 +215,27 @@ func Readmit(tx *entity.Tx, users ...string) {
 	Info.Put(tx, info)
 }
 
-// HasPendingRequest reports whether a member was asked, by a request, and has not accepted yet. Until
-// then nobody may notice what they do.
+// HasPendingRequest reports whether m has a message request that they have not accepted. If so, m's
+// activity must be hidden from the peer.
 func HasPendingRequest(v entity.Viewer, m *pb.Member) bool {
 	asked := Of(v).GetAsked()
 	return asked != 0 && asked == m.GetNumber()
 }
 
-// VisibleMemberCount returns the number of members as a member sees it.
+// VisibleMemberCount returns the member count to show to m.
 func VisibleMemberCount(info *pb.Conversation, m *pb.Member) uint32 {
 	switch {
 	case info.GetType() == pb.Conversation_DIRECT:
-		return 2 // Also if one of them has a closed side.
+		return 2 // Even if a side is closed.
 	case info.GetType() == pb.Conversation_PAGE && m.Role < pb.Role_OWNER:
-		return 0 // The owner decides who sees it, see user.May.
+		return 0 // The owner's privacy rules control the follower count; see user.May.
 	default:
 		return info.GetMembers()
 	}
 }
 
-// VisibleReadPosition returns how far others see that a member has read. What was sent while their side was
-// closed does not count as read when it opens again.
+// VisibleReadPosition returns m's read position as shown to other members. Reopening a side does not make
+// the messages sent while it was closed appear read.
 func VisibleReadPosition(v *entity.View, m *pb.Member) Position {
 	if read := ReadPosition(v, m); read.Ordinal > m.JoinedOrdinal {
 		return read
@@ -241,10 +243,11 @@ func VisibleReadPosition(v *entity.View, m *pb.Member) Position {
 	return ReadPosition(v, &pb.Member{Number: m.Number})
 }
 
-// Clear deletes all messages of a direct conversation, however many there are, and emits
-// MessagesExpired, from which on both people read. It returns the seq of this event, or 0 if the
-// caller has no messages. Whoever has a closed side keeps what they could read, and everybody keeps
-// what they had with an erased person whose id the caller has.
+// Clear deletes the entire history of a direct conversation and emits MessagesExpired, which becomes the
+// first readable event for both users. It returns the event's seq, or 0 if the caller has no messages.
+//
+// A user whose side is closed keeps their history. If the caller reuses an erased user's ID, the peer
+// keeps the messages exchanged with the erased user.
 func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	head, kept := tx.Head(), uint64(0)
 	if firstMessage(tx, me.Readable[0].From).Seq == 0 {
@@ -267,7 +270,7 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	}
 	info.LatestFrom = head.Seq + 1
 	Info.Put(tx, info)
-	bitmaps.DeleteAll(tx, nil) // Only later messages are counted from now on.
+	bitmaps.DeleteAll(tx, nil) // Only later messages can be unread.
 	for number := uint32(1); number < info.NextNumber; number++ {
 		Hidden.DeleteRange(tx, pb.HiddenMessageKey{Member: number, Seq: kept + 1}, pb.HiddenMessageKey{Member: number + 1})
 	}
@@ -275,11 +278,11 @@ func Clear(tx *entity.Tx, me *pb.Member) uint64 {
 	if kept < head.Seq {
 		tx.DropUnreadable(kept+1, head.Seq)
 	}
-	// All of them, because nobody will receive earlier events about messages that have expired.
+	// Cover the whole range, because earlier MessagesExpired events are no longer readable.
 	return tx.EmitAnonymous(&pb.MessagesExpired{From: earlier + 1, Through: head.Seq})
 }
 
-// upTo returns the parts of some intervals that end with a seq at the latest.
+// upTo returns the intervals clipped to end at or before seq.
 func upTo(all []*pb.Interval, seq uint64) (parts []*pb.Interval) {
 	for _, in := range all {
 		if in.From <= seq {
@@ -289,21 +292,20 @@ func upTo(all []*pb.Interval, seq uint64) (parts []*pb.Interval) {
 	return parts
 }
 
-// reusesErasedID reports whether a member has the id of an erased person with whom the other one had this
+// reusesErasedID reports whether m is a new account with the user ID of an erased member of this direct
 // conversation.
 func reusesErasedID(v entity.Viewer, m *pb.Member) bool {
 	peer := Peer(v, m)
 	return m.Number > 2 && peer != nil && peer.Number < m.Number
 }
 
-// peerReusesErasedID reports whether the other person succeeds somebody with whom a member had this conversation.
 func peerReusesErasedID(v entity.Viewer, m *pb.Member) bool {
 	peer := Peer(v, m)
 	return peer != nil && reusesErasedID(v, peer)
 }
 
-// FirstDeleted returns the seq from which the messages of an event are really deleted. After Clear,
-// somebody with a closed side keeps those before it.
+// FirstDeleted returns the first seq in gone's range that was deleted from storage. After Clear, earlier
+// messages may be retained for a member whose side is closed.
 func FirstDeleted(tx *entity.Tx, gone *pb.MessagesExpired) uint64 {
 	if !hasClosedSide(tx) {
 		return gone.From
@@ -316,8 +318,8 @@ func hasClosedSide(v entity.Viewer) bool {
 	return info.GetType() == pb.Conversation_DIRECT && info.Members < 2
 }
 
-// InvalidateClosedSides is for a change of messages from a seq on. Whoever has a closed side gets no event about it,
-// so their devices have to load these messages again.
+// InvalidateClosedSides makes members with a closed side reload their history after messages at or after
+// seq from have changed. These members receive no event about the change.
 func InvalidateClosedSides(tx *entity.Tx, from uint64) {
 	if !hasClosedSide(tx) {
 		return

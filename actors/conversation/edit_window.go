@@ -10,36 +10,38 @@ import (
 
 const day = 24 * time.Hour
 
-// How long a message can be edited and revoked.
+// Policy settings for editing and revoking messages.
 var (
 	EditWindow = policy.NewDuration("edit_window", 2*day, policy.Setting[time.Duration]{Min: 0, Max: policy.Unlimited,
-		About: "is how long after sending a message its author can edit it. 48 h, as in Telegram."})
-	// If a product can both recall a message and delete it for everybody, this is the longer
-	// of the two times, because both remove the whole message. In Baba, people can delete a
-	// direct message from their own devices at any time, but for both people they can only
-	// recall it, within 120 seconds.
+		About: "is how long after sending a message its author can edit it. The default matches Telegram."})
+	// RevokeWindowDirect covers both "recall" and "delete for everyone", since both remove the whole
+	// message. A profile for a product that offers both uses the longer window. Baba offers only recall,
+	// within 120 seconds; its unlimited deletion affects only the user's own devices.
 	RevokeWindowDirect = policy.NewDuration("revoke_window_direct", 2*day, policy.Setting[time.Duration]{Min: 0, Max: policy.Unlimited,
 		Profiles: map[string]time.Duration{"baba": 2 * time.Minute, "easemob": 2 * time.Minute, "chatters": policy.Unlimited},
-		About:    "is how long after sending a message its author can revoke it (delete it for everybody) in a direct conversation, by the server's clock.",
-		Check:    checkDirectWindow})
+		About: "is how long after sending a message in a direct conversation its author can revoke it (delete it for everyone), " +
+			"measured by the server's clock.",
+		Check: checkDirectWindow})
 	RevokeWindowGroup = policy.NewDuration("revoke_window_group", 2*day, policy.Setting[time.Duration]{Min: 0, Max: policy.Unlimited,
 		Profiles: map[string]time.Duration{"easemob": 2 * time.Minute},
-		About:    "is the same for a group. Admins of a group can revoke messages at any time, in every profile.",
-		Check:    checkGroupWindow})
+		About: "is how long after sending a message in a group or channel its author can revoke it (delete it for everyone). Admins" +
+			" can revoke messages at any time.",
+		Check: checkGroupWindow})
 	RevokeDirectByEither = policy.NewBool("revoke_direct_by_either", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"chatters": true},
-		About:    "lets both people of a direct conversation revoke all messages in it, including those of the other person. If revoke_window_direct is unlimited, too, each can clear it for both.",
-		Check:    checkRevokeByEither})
+		About: "lets both users in a direct conversation revoke each other's messages. If revoke_window_direct is also unlimited, " +
+			"either user can clear the history for both.",
+		Check: checkRevokeByEither})
 )
 
-// Clearable reports whether people can delete a whole direct conversation for both. They can if they
-// could revoke each of its messages.
+// Clearable reports whether a user can clear a direct conversation for both sides, which is allowed if
+// they could revoke every message individually.
 func Clearable(p *policy.Policy) bool {
 	return RevokeDirectByEither.Of(p) && RevokeWindowDirect.Of(p) == policy.Unlimited
 }
 
-// The users of chatters were promised "at least 48 hours", "either side" and "without any time
-// limits".
+// The checks below enforce the chatters profile's promises about revoking: "at least 48 hours", "either
+// side" and "without any time limits".
 const chattersDirect = "profile chatters promises that either side can revoke in a direct conversation at any time: "
 
 func checkDirectWindow(p *policy.Policy, window time.Duration) error {

@@ -10,7 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// maxMentionsAsked bounds the mentioned people whom one EgressFilter asks. Further ones become "somebody".
+// maxMentionsAsked limits the mentioned users that one EgressFilter looks up. Further mentions are
+// anonymized.
 const maxMentionsAsked = 100
 
 // EgressFilter decides which messages the caller may send to an external model, translator or
@@ -21,10 +22,10 @@ const maxMentionsAsked = 100
 type EgressFilter struct {
 	v      *entity.View
 	among  uint64                  // the conversation whose members may be acquainted with the caller
-	parent *pb.IsProtectedResponse // what holds for the post of a thread; nil: it is no thread
+	parent *pb.IsProtectedResponse // protection status of the thread's post; nil outside threads
 	people map[string]*pb.AllowsShowingResponse
-	named  map[string]string  // what has become of the mentions of others
-	quoted map[authorKey]bool // whether those allow it whom answers may quote
+	named  map[string]string  // cached first names of mentioned users; empty if anonymized
+	quoted map[authorKey]bool // cached results of Allows
 	asked  int
 }
 
@@ -36,7 +37,7 @@ func NewEgressFilter(v *entity.View) *EgressFilter {
 	}
 	o.among = Of(v).ParentId
 	above, _ := entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: Of(v).ParentId, Seq: Of(v).Post})
-	o.parent = cmp.Or(above, &pb.IsProtectedResponse{Yes: true}) // Without an answer, nothing leaves.
+	o.parent = cmp.Or(above, &pb.IsProtectedResponse{Yes: true}) // Fail closed.
 	return o
 }
 
@@ -51,10 +52,10 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 		return err
 	}
 	if e.HasAuthor() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
-		return entity.Errorf(entity.Denied, "the author of this message does not let it leave the server")
+		return errAuthorDisallowsAI
 	}
 	if !o.mayRepeat(e.Seq, sent) {
-		return entity.Errorf(entity.Denied, "this answer may repeat words that must not leave the server")
+		return errAnswerQuotesRestrictedContent
 	}
 	return nil
 }
@@ -64,9 +65,9 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 func (o *EgressFilter) CheckRetention(seq uint64, sent *pb.MessageSent) error {
 	switch {
 	case o.protects(seq):
-		return entity.Errorf(entity.Denied, "this conversation is protected: its messages do not leave the server")
+		return errProtectedChatDisallowsAI
 	case o.parent.GetEphemeral() || IsEphemeral(sent):
-		return entity.Errorf(entity.Denied, "this message is meant to disappear, so it does not leave the server")
+		return errDisappearingMessageDisallowsAI
 	}
 	return nil
 }
@@ -75,12 +76,14 @@ func (o *EgressFilter) protects(seq uint64) bool {
 	return o.parent.GetYes() || o.parent == nil && RequireUnprotected(o.v, seq) != nil
 }
 
-// IsEphemeral reports whether a message is meant to disappear: it or its original deletes itself, or it opens once.
+// IsEphemeral reports whether a message has an auto-delete timer, was forwarded from a message that had
+// one, or is a view-once image.
 func IsEphemeral(sent *pb.MessageSent) bool {
 	return sent.AutoDeleteSeconds != 0 || sent.Forwarded.GetEphemeral() || sent.Content.GetImage().GetOnce()
 }
 
-// RedactedText returns the words of a content as they may leave: each mention has become a first name, or "somebody".
+// RedactedText returns the text of c for an external service, with each mention replaced by the user's
+// first name or by "somebody".
 func (o *EgressFilter) RedactedText(c *pb.Content) string {
 	all := slices.DeleteFunc(slices.Clone(TextOf(c).GetEntities()), func(e *pb.TextEntity) bool { return e.Type != mention })
 	if len(all) == 0 {
@@ -99,16 +102,17 @@ func (o *EgressFilter) RedactedText(c *pb.Content) string {
 	return b.String() + string(utf16.Decode(units[done:]))
 }
 
-// Author returns the first name of the author of a message that may leave, or "".
+// Author returns the first name of the author of a message that passed Check, or "".
 func (o *EgressFilter) Author(e *entity.Event) string {
 	return o.ask(e.By).GetFirstName()
 }
 
-// QueryCount returns how many queries it has made about people so far.
+// QueryCount returns the number of user lookups that the filter has made.
 func (o *EgressFilter) QueryCount() int { return o.asked }
 
-// mentioned returns the first name of somebody who allows that, or "". Anybody can mention any id, and the answer would tell who is a
-// minor or has blocked them. So only those are asked who are acquainted with the caller here, or whose words have been judged already.
+// mentioned returns a mentioned user's first name, or "" if they do not allow sharing it. It looks up only
+// users who are acquainted with the caller here or were already checked as authors. Otherwise, mentioning
+// an arbitrary ID would reveal whether that user is a minor or has blocked the caller.
 func (o *EgressFilter) mentioned(user string) string {
 	if _, known := o.people[user]; known || user == o.v.Caller().User || entity.IsAssistant(user) {
 		return o.ask(user).GetFirstName()
@@ -123,8 +127,8 @@ func (o *EgressFilter) mentioned(user string) string {
 	return name
 }
 
-// ask returns what somebody allows the caller. Without an answer, that is nothing. Most people allow it to everybody, so
-// it matters only for the others whether the two are acquainted.
+// ask returns user's egress permission for the caller, and caches it. A failed query counts as a denial.
+// Most users allow everyone, so acquaintance is checked only after a denial.
 func (o *EgressFilter) ask(user string) *pb.AllowsShowingResponse {
 	said, known := o.people[user]
 	if known || !entity.ValidUserID(user) {
@@ -148,7 +152,8 @@ func (o *EgressFilter) isAcquainted(user string) bool {
 	return AcquaintedIn(o.v, o.among, user)
 }
 
-// AcquaintedIn reports whether a conversation makes the caller and a user acquainted. To be its members is not always enough.
+// AcquaintedIn reports whether the caller and user are acquainted through a conversation. Shared
+// membership alone is not always enough.
 func AcquaintedIn(v entity.Viewer, conversationID uint64, user string) bool {
 	shared, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: conversationID, UserIds: []string{user}})
 	return len(shared.GetUserIds()) > 0

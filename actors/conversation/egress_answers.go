@@ -7,16 +7,17 @@ import (
 	"kith/actors/pb"
 )
 
-// An assistant's answer can repeat all that its model was shown. So it leaves the server only while the authors of all that allow it.
+// An assistant's answer can quote any message in the model's context, so it may be sent to an external
+// service only while all of those messages' authors allow it.
 
-// maxQuoted bounds the authors that an answer remembers, and those whom one EgressFilter asks. Beyond it, an answer stays here.
-// 400 cost half of query_asks at most.
+// maxQuoted limits the authors that are stored per answer and checked per EgressFilter. An answer with
+// more authors is never sent to an external service. Checking 400 authors uses at most half of query_asks.
 const maxQuoted = 400
 
 // quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
 type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
 
-// DefineQuotedAuthors says how to find those whose words the answer at a seq may repeat.
+// DefineQuotedAuthors registers the function that returns the authors an answer may quote.
 func DefineQuotedAuthors(authors quotedAuthorsFunc) entity.Part {
 	return entity.Define("assistants", authors)
 }
@@ -28,7 +29,8 @@ type authorKey struct {
 
 func keyOfAuthor(a *pb.QuotedAuthor) authorKey { return authorKey{a.ConversationId, a.Copy, a.Member} }
 
-// DedupAuthors returns authors as an answer remembers them. It changes the slice.
+// DedupAuthors removes duplicates in place. It keeps at most maxQuoted+1 authors, so that exceeding the
+// limit remains detectable.
 func DedupAuthors(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
 	seen := map[authorKey]bool{}
 	return slices.DeleteFunc(authors, func(a *pb.QuotedAuthor) bool {
@@ -38,11 +40,11 @@ func DedupAuthors(authors []*pb.QuotedAuthor) []*pb.QuotedAuthor {
 	})
 }
 
-// Authors returns those whose words are in a message that may leave.
+// Authors returns every author whose text may appear in a message that passed Check.
 func (o *EgressFilter) Authors(e *entity.Event, sent *pb.MessageSent) []*pb.QuotedAuthor {
 	all := o.quotedBy(e.Seq, sent)
 	if !entity.IsAssistant(e.By) {
-		m, _ := Member(o.v, e.By) // Without a signature, the conversation stands for the author.
+		m, _ := Member(o.v, e.By) // An unsigned post is attributed to the conversation.
 		all = append(all, &pb.QuotedAuthor{ConversationId: o.v.Self().ID, Member: m.GetNumber()})
 	}
 	if sent.Forwarded != nil {
@@ -58,7 +60,8 @@ func (o *EgressFilter) quotedBy(seq uint64, sent *pb.MessageSent) []*pb.QuotedAu
 	return nil
 }
 
-// mayRepeat is the part of Check for answers. A copy does not know whom its original quotes, nor who has asked.
+// mayRepeat reports whether all authors that an assistant's answer may quote allow egress. It rejects
+// forwarded answers, which record neither the quoted authors nor the user who asked.
 func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	if sent.Forwarded != nil {
 		return sent.Generated == nil || sent.Generated.Notice
@@ -66,14 +69,15 @@ func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 	return !slices.ContainsFunc(o.quotedBy(seq, sent), func(a *pb.QuotedAuthor) bool { return !o.Allows(a) })
 }
 
-// Allows reports whether an author, and their conversation, let the caller send their words away.
+// Allows reports whether both the author and the source conversation allow the caller to send the author's
+// text to an external service.
 func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
 	yes, known := o.quoted[keyOfAuthor(a)]
 	switch {
 	case known || len(o.quoted) == maxQuoted:
 		return yes
 	case a.ConversationId != o.v.Self().ID:
-		said, _ := entity.Ask[*pb.AuthorAllowsResponse](o.v, a) // Without an answer, they allow nothing.
+		said, _ := entity.Ask[*pb.AuthorAllowsResponse](o.v, a) // Fail closed.
 		yes = said.GetYes()
 	case o.protects(o.v.Head().Seq):
 	case a.Copy == 0 && a.Member == 0:

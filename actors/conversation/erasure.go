@@ -6,21 +6,21 @@ import (
 	"kith/actors/policy"
 )
 
-// EraseMessages says whether the messages of an erased person go with them.
+// EraseMessages controls whether erasing a user also deletes their messages.
 var EraseMessages = policy.NewBool("account_delete_messages", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"kaliu": false},
-	About:    "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
+	About: "deletes a user's messages for everyone when the user deletes their account. If false, the messages are kept and " +
+		"anonymized, as the kaliu profile's rules require."})
 
-// EraseMember deletes the rows that make an erased person a member, so that their number has no name any
-// more. The kernel deletes all other rows about them. It returns the range of the log that can have
-// messages of theirs.
+// EraseMember deletes an erased user's membership rows, which anonymizes their member number. The kernel
+// deletes the user's other rows. It returns the seq range that may contain the user's messages.
 func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	SetDiscreet(tx, m, false)
 	if peer := Peer(tx, m); peer != nil {
 		tx.Tell(entity.User(tx.Self().Tenant, peer.UserId), &pb.DialogPeerErasedRequest{ConversationId: tx.Self().ID})
 	}
 	info, key := Info.Edit(tx), memberKey(tx, m.UserId)
-	if info.Type == pb.Conversation_DIRECT { // The protection of a group is not that of one person.
+	if info.Type == pb.Conversation_DIRECT { // A group stays protected, because its admins share the setting.
 		ClearProtection(info, m.Number)
 	}
 	if CurrentMembers.Has(tx, pb.CurrentMemberKey(key)) {
@@ -43,7 +43,7 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	Info.Put(tx, info)
 	switch {
 	case info.Type == pb.Conversation_DIRECT:
-		return 1, tx.Head().Seq // They may have cleared it for themselves, while the other person kept it.
+		return 1, tx.Head().Seq // The peer may still have history that the user cleared.
 	case len(m.Readable) == 0:
 		return 1, 0
 	}
@@ -54,8 +54,8 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	return m.Readable[0].From, through
 }
 
-// AllMembersErased reports whether all people who could read the conversation were erased. Then nobody needs
-// its name any more either.
+// AllMembersErased reports whether every current and former member, apart from assistants, has been
+// erased. If so, it also clears the name, announcement, custom roles and admin log.
 func AllMembersErased(tx *entity.Tx) bool {
 	for _, m := range Members.Scan(tx, nil) {
 		if !entity.IsAssistant(m.UserId) {
@@ -69,11 +69,12 @@ func AllMembersErased(tx *entity.Tx) bool {
 	return true
 }
 
-// RevokeBatch is the number of messages that one Step revokes. Each takes about ten rows and one for each
-// mention, and twenty tells at most.
+// RevokeBatch limits the messages that one Step revokes. Revoking a message writes about 10 rows, plus one
+// per mention, and sends up to 20 tells.
 const RevokeBatch = 20
 
-// RevokeAsServer revokes a message for the server, unless it does not exist any more.
+// RevokeAsServer revokes a message on the server's behalf. It does nothing if the message no longer
+// exists.
 func RevokeAsServer(tx *entity.Tx, seq uint64) {
 	if MessageExists(tx, seq) {
 		tx.Rewrite(seq, &pb.MessageSent{Revoked: true})

@@ -28,4 +28,118 @@ var (
 		"the post does not exist, or you cannot view it")
 	ErrRoomNotFound = entity.DefineError(entity.NotFound, "room_not_found",
 		"the room does not exist or was deleted")
+	errLiveLocationNotSendable = entity.DefineError(entity.Denied, "live_location_not_sendable",
+		"a live location cannot be sent as a message; use Live.Start")
+	errTextEmpty = entity.DefineError(entity.Invalid, "text_empty",
+		"the message cannot be empty")
+	errPostContentNotAllowed = entity.DefineError(entity.Invalid, "post_content_not_allowed",
+		"posts can be published only in a tribe or on a page")
+	errPostEmpty = entity.DefineError(entity.Invalid, "post_empty",
+		"the post is empty; add text, a photo or a link")
+	errPostTooLong = entity.DefineError(entity.TooLarge, "post_too_long",
+		"the post is too long; use at most {limit} characters")
+	errTooManyPostItems = entity.DefineError(entity.TooLarge, "too_many_post_items",
+		"a post can have at most {limit} photos and videos")
+	errTooManyTextEntities = entity.DefineError(entity.TooLarge, "too_many_text_entities",
+		"the text has too much formatting; use at most {limit} styles, links and mentions")
+	errTooManyMentions = entity.DefineError(entity.TooLarge, "too_many_mentions",
+		"a message can have at most {limit} mentions")
+	errMessageTooLarge = entity.DefineError(entity.TooLarge, "message_too_large",
+		"the message is too large; the limit is {limit} bytes")
+	errTooManyEscapedCharacters = entity.DefineError(entity.TooLarge, "too_many_escaped_characters",
+		"the message has too many control characters or quotation marks; encode data as base64")
+	errMessageTooLong = entity.DefineError(entity.TooLarge, "message_too_long",
+		"the message is too long; use at most {limit} characters")
+	errCaptionTooLong = entity.DefineError(entity.TooLarge, "caption_too_long",
+		"the caption is too long; use at most {limit} characters")
+	errReservedContentType = entity.DefineError(entity.Denied, "reserved_content_type",
+		"messages of type \"{type}\" can be created only by the server")
+	errReservedTextEntityType = entity.DefineError(entity.Denied, "reserved_text_entity_type",
+		"text entities of type \"{type}\" can be created only by the server")
+	errViewOnceNotForwardable = entity.DefineError(entity.Denied, "view_once_not_forwardable",
+		"view-once photos cannot be forwarded")
+	errLiveLocationNotForwardable = entity.DefineError(entity.Denied, "live_location_not_forwardable",
+		"a live location cannot be forwarded")
+	errDirectChatClosed = entity.DefineError(entity.Denied, "direct_chat_closed",
+		"you closed this chat; unblock the user or reopen the chat")
+	errAuthorDisallowsAI = entity.DefineError(entity.Denied, "author_disallows_ai",
+		"the author does not allow this message to be sent to AI or translation services")
+	errAnswerQuotesRestrictedContent = entity.DefineError(entity.Denied, "answer_quotes_restricted_content",
+		"this answer may quote messages that cannot be sent to AI or translation services")
+	errProtectedChatDisallowsAI = entity.DefineError(entity.Denied, "protected_chat_disallows_ai",
+		"messages in a protected chat cannot be sent to AI or translation services")
+	errDisappearingMessageDisallowsAI = entity.DefineError(entity.Denied, "disappearing_message_disallows_ai",
+		"disappearing messages cannot be sent to AI or translation services")
+	errAutoDeleteTimerChanged = entity.DefineError(entity.Conflict, "auto_delete_timer_changed",
+		"the disappearing message timer was extended or turned off; check it and send again")
+	errMessageExpiresEarlier = entity.DefineError(entity.Conflict, "message_expires_earlier",
+		"this message disappears after {seconds}; choose an earlier time")
+	errAttachmentRequiresUser = entity.DefineError(entity.Denied, "attachment_requires_user",
+		"files must be sent on behalf of a user; set the Kith-User header")
+	errRemovedFromChat = entity.DefineError(entity.Denied, "removed_from_chat",
+		"you were removed from this chat, so you can only read the text of earlier messages")
+	errFileTypeMismatch = entity.DefineError(entity.Invalid, "file_type_mismatch",
+		"this is not a supported {type} format; send it as a file instead")
+	errInvalidEmbeddedImage = entity.DefineError(entity.Invalid, "invalid_embedded_image",
+		"album photos and video covers cannot have their own caption or be view-once")
+	errInvalidAlbumSize = entity.DefineError(entity.Invalid, "invalid_album_size",
+		"an album must have 2 to {max} photos and videos")
+	errQuoteOutOfRange = entity.DefineError(entity.Invalid, "quote_out_of_range",
+		"the quote is outside the text of message {seq}")
+	errMemberNumberCollision = entity.DefineError(entity.Conflict, "member_number_collision",
+		"{user_id} cannot join this chat because their internal ID collides with another member's")
+	errTooManyRejoins = entity.DefineError(entity.TooLarge, "too_many_rejoins",
+		"{user_id} has left and rejoined this chat too many times")
+	errAssistantRequiresGroup = entity.DefineError(entity.Invalid, "assistant_requires_group",
+		"assistants can be added only to groups")
+	errChatProtected = entity.DefineError(entity.Denied, "chat_protected",
+		"messages in a protected chat cannot be forwarded")
+	errPublicPostRequiresPublicTribe = entity.DefineError(entity.Denied, "public_post_requires_public_tribe",
+		"only public tribes can have public posts")
+	errFormerMemberCannotChooseReaders = entity.DefineError(entity.Denied, "former_member_cannot_choose_readers",
+		"you cannot choose readers because you are no longer a member")
+	errTooManyChosenReaders = entity.DefineError(entity.TooLarge, "too_many_chosen_readers",
+		"you can choose at most {limit} readers")
+	errReaderNotMember = entity.DefineError(entity.Invalid, "reader_not_member",
+		"reader {position} in your list is not a member or follower; remove them and try again")
+	errRightNotGrantable = entity.DefineError(entity.Denied, "right_not_grantable",
+		"you cannot {right}, so you cannot change that permission for others")
+	errAdminPermissionsRequireAdmin = entity.DefineError(entity.Denied, "admin_permissions_require_admin",
+		"only admins can change admin permissions")
+	errUnknownRight = entity.DefineError(entity.Invalid, "unknown_right",
+		"{right} is not a known permission")
+	errRightRequired = entity.DefineError(entity.Denied, "right_required",
+		"you cannot {right}")
+	errTribeReadOnly = entity.DefineError(entity.Denied, "tribe_read_only",
+		"this tribe is being deleted and is read-only, so you cannot {right}")
+	errMemberRestricted = entity.DefineError(entity.Denied, "member_restricted",
+		"a moderator has restricted you, so you cannot {right}")
+	errRightDeniedByRole = entity.DefineError(entity.Denied, "right_denied_by_role",
+		"your role does not allow you to {right}")
+	errRightDeniedByTribe = entity.DefineError(entity.Denied, "right_denied_by_tribe",
+		"the tribe does not allow you to {right}")
+	errRightRequiresOwner = entity.DefineError(entity.Denied, "right_requires_owner",
+		"only the owner can {right}")
+	errRightRequiresAdmin = entity.DefineError(entity.Denied, "right_requires_admin",
+		"only admins can {right}")
+	errNotConversationOwner = entity.DefineError(entity.Denied, "not_conversation_owner",
+		"only the owner can {action}")
+	errBannedFromRoom = entity.DefineError(entity.Denied, "banned_from_room",
+		"an admin removed you from this room")
+	errRoomRestrictedForMinors = entity.DefineError(entity.Denied, "room_restricted_for_minors",
+		"until you are 18, you can join only rooms owned by your friends, contacts or guardian")
+	errChatNameRequired = entity.DefineError(entity.Invalid, "chat_name_required",
+		"enter a name")
+	errChatNameTooLong = entity.DefineError(entity.TooLarge, "chat_name_too_long",
+		"the name is too long; use at most {limit} characters")
+	errAnnouncementTooLong = entity.DefineError(entity.TooLarge, "announcement_too_long",
+		"the announcement is too long; use at most {limit} characters")
+	errInvalidTag = entity.DefineError(entity.Invalid, "invalid_tag",
+		"a tag must be 1 to {max} letters, digits, hyphens or spaces")
+	errCommentsClosed = entity.DefineError(entity.Denied, "comments_closed",
+		"comments are turned off for this post")
+	errCommentRequiresFollow = entity.DefineError(entity.Denied, "comment_requires_follow",
+		"follow this user to comment on their posts")
+	errCommentRequiresMembership = entity.DefineError(entity.Denied, "comment_requires_membership",
+		"join the tribe to comment")
 )

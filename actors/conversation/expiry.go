@@ -38,16 +38,15 @@ func firstMessage(tx *entity.Tx, from uint64) (at Position) {
 	return at
 }
 
-// expireOldest notes that all messages up to one are gone. This takes one row for any number
-// of messages.
+// expireOldest records that all messages up to last have expired, using a single watermark row.
 func expireOldest(tx *entity.Tx, last Position) {
 	lastExpired.Put(tx, &pb.ExpiryWatermark{Seq: last.Seq, Ordinal: last.Ordinal})
 	bitmaps.DeleteRange(tx, markKey(0, markGone, 0), markKey(0, markGone, (last.Ordinal+1)/markBlock))
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
 
-// expireAmong marks each message as gone. If one of them implied how far its author has
-// read, it moves the author's marker there.
+// expireAmong marks each message from first to last as deleted. Sending a message implicitly advances its
+// author's read position, so that position is saved in the author's marker.
 func expireAmong(tx *entity.Tx, first, last Position) {
 	var authors []string
 	wrote := map[string]Position{}
@@ -73,9 +72,9 @@ func expireAmong(tx *entity.Tx, first, last Position) {
 // A device that missed an earlier one synchronizes from scratch.
 const maxHiddenBatches = 64
 
-// RecordHidden stores which messages a member has just deleted for themselves with Hide, for
-// their other devices. Without seqs, these load all messages again.
-// It leaves their marker alone, because the other person of a direct conversation notices when that is written.
+// RecordHidden records the messages that reader just deleted with Hide, so that the reader's other devices
+// can sync. An empty seqs makes those devices reload all messages. It avoids writing the read marker,
+// because the peer in a direct conversation could observe that write.
 func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 	key := pb.RecentlyHiddenKey{Member: reader.Number, Time: 1}
 	for last := range recentlyHidden.ScanBefore(tx, pb.RecentlyHiddenKey{Member: reader.Number + 1}) {
@@ -90,8 +89,8 @@ func RecordHidden(tx *entity.Tx, reader *pb.Member, seqs []uint64) {
 	}
 }
 
-// HiddenBetween returns the messages that a member deleted for themselves in the commits
-// after since, up to until. ok is false if the list may be incomplete.
+// HiddenBetween returns the messages that m deleted for themselves in revisions (since, until]. ok is
+// false if the list may be incomplete.
 func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []uint64, ok bool) {
 	kept := 0
 	for key, time := range recentlyHidden.Scan(v, pb.RecentlyHiddenByMember(m.Number)) {
@@ -108,7 +107,7 @@ func HiddenBetween(v *entity.View, m *pb.Member, since, until uint64) (seqs []ui
 	return seqs, true
 }
 
-// markHidden marks a message as gone for one reader, if it could be unread for them.
+// markHidden excludes a message from reader's unread count, unless it is already read.
 func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 	row, _ := Markers.Get(tx, pb.ReadMarkerKey{Member: reader.Number})
 	if e := tx.Event(seq); e.Ordinal() > row.GetOrdinal() {
@@ -116,16 +115,18 @@ func markHidden(tx *entity.Tx, reader *pb.Member, seq uint64) {
 	}
 }
 
-// RequireTimedSender is RequireSender for somebody who was shown that their message deletes itself after some seconds, unless these are 0.
+// RequireTimedSender is like RequireSender, but also fails if the message would outlive the auto-delete
+// timer that the client displayed, given in seconds. Zero skips that check.
 func RequireTimedSender(tx *entity.Tx, seconds uint32) (*pb.Member, error) {
 	me, err := RequireSender(tx)
 	if err == nil && KeepsLonger(tx, seconds) {
-		return nil, entity.Errorf(entity.Conflict, "the timer of this chat was changed, so the message would stay longer than you were shown")
+		return nil, errAutoDeleteTimerChanged
 	}
 	return me, err
 }
 
-// KeepsLonger reports whether a new message would stay longer than under a timer of some seconds; 0: none.
+// KeepsLonger reports whether a new message would be kept for longer than the given number of seconds. It
+// returns false if seconds is 0.
 func KeepsLonger(v entity.Viewer, seconds uint32) bool {
 	if seconds == 0 {
 		return false
@@ -134,13 +135,14 @@ func KeepsLonger(v entity.Viewer, seconds uint32) bool {
 	return now == 0 || now > seconds
 }
 
-// Send emits a new message, which says when it deletes itself. It returns its seq.
+// Send emits message with the conversation's current auto-delete timer, and returns its seq.
 func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 	message.AutoDeleteSeconds = Of(tx).GetAutoDeleteSeconds()
 	return tx.Emit(message)
 }
 
-// EditContent replaces the content of a message, and returns the seq of the event that says so. If nothing changes, there is none.
+// EditContent replaces a message's content and returns the seq of the MessageEdited event. If the content
+// is unchanged, it emits nothing and returns 0.
 func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
 	sent := message.Body.(*pb.MessageSent)
 	if proto.Equal(sent.Content, content) {
@@ -148,7 +150,7 @@ func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint
 	}
 	AuditMessage(tx, message, sent, content)
 	sent = &pb.MessageSent{
-		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // By the event below.
+		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // the seq of the event emitted below
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
 	}
 	tx.Rewrite(message.Seq, sent)
@@ -159,8 +161,8 @@ func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint
 	return tx.Emit(edited)
 }
 
-// ExpiresBefore returns the life of a message if that is over before a time in Unix milliseconds, and otherwise 0. seconds are those after
-// which it deletes itself, or 0.
+// ExpiresBefore returns a message's TTL if the message expires before at (Unix milliseconds), and 0
+// otherwise. seconds is the message's auto-delete timer, or 0 if it has none.
 func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
 	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageTTL.Of(v)} {
 		if life != 0 && life != policy.Unlimited && at > sent.Add(life).UnixMilli() {
@@ -170,10 +172,10 @@ func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) ti
 	return 0
 }
 
-// RequireUnexpiredAt refuses a plan for a message that is deleted before a time in Unix milliseconds.
+// RequireUnexpiredAt returns an error if a message expires before until (Unix milliseconds).
 func RequireUnexpiredAt(v *entity.View, e *entity.Event, sent *pb.MessageSent, until int64) error {
 	if life := ExpiresBefore(v, until, v.EventTime(e), sent.AutoDeleteSeconds); life != 0 {
-		return entity.Errorf(entity.Conflict, "this message deletes itself after %s; choose an earlier time", FormatDuration(life))
+		return errMessageExpiresEarlier.With(DurationLabel(life))
 	}
 	return nil
 }

@@ -12,36 +12,37 @@ import (
 	"kith/actors/policy"
 )
 
-// FileTTL is counted from the beginning of the upload.
+// FileTTL is the maximum lifetime of a file, measured from the start of its upload.
 var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About:    "is how long a file is kept at most, although messages carry it. Avatars and covers of tribes stay. easemob: 7 d, as in Easemob."})
+	About: "is the maximum time that a file is stored, even if messages still refer to it. Avatars and tribe covers are exempt." +
+		" The easemob profile matches Easemob's 7 days."})
 
 const (
-	// FilePrefix begins the refs of files that were uploaded to this server.
+	// FilePrefix is the prefix of refs to files uploaded to this server.
 	FilePrefix = "kith-"
-	// maxAlbum bounds the items of an album. 10, as in Telegram.
+	// maxAlbum limits the items in an album message, matching Telegram.
 	maxAlbum = 10
-	// maxPostItems bounds the images and videos of a post: three rows of three.
+	// maxPostItems limits a post's images and videos to a 3×3 grid.
 	maxPostItems = 9
-	// maxWaveform bounds the loudnesses of a voice message: more than a screen has room for.
+	// maxWaveform limits the samples in a voice message's waveform. It is more than a screen can display.
 	maxWaveform = 256
-	// maxFileNameBytes bounds the name of a file, as most file systems do.
+	// maxFileNameBytes matches the name length limit of most file systems.
 	maxFileNameBytes = 255
 )
 
 // IsFile reports whether a ref names a file on this server. Other refs belong to the app.
 func IsFile(ref string) bool { return strings.HasPrefix(ref, FilePrefix) }
 
-// AcceptContent is ValidateContent for what a client sends. Its files must be the caller's own, or those of the
-// content that it replaces, if there is one. What it says about them is replaced by what the server knows.
-// A content without new files asks nobody.
+// AcceptContent validates client-supplied content and returns it with the server's file metadata in place
+// of the client's. Each file must belong to the caller or appear in replaced, which is the previous
+// content of an edited message, or nil. It queries the caller's entity only if there are new files.
 func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
 	}
 	refs := Files(c)
-	if len(refs) == 0 || tx.IsTell() { // It was accepted when it was scheduled.
+	if len(refs) == 0 || tx.IsTell() { // A scheduled message was already checked when it was scheduled.
 		return c, nil
 	}
 	known, err := describeFiles(tx, refs, replaced)
@@ -59,8 +60,8 @@ func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) 
 	return c, ValidateContent(tx, c)
 }
 
-// describeFiles returns what is known about files, by their refs. A caption can be changed also when the file is
-// gone, or belongs to another admin of a channel.
+// describeFiles returns file metadata by ref. It reuses the metadata in replaced, so that a caption can be
+// edited even if the file has been deleted or belongs to another channel admin.
 func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[string]*pb.OwnFile, error) {
 	known := map[string]*pb.OwnFile{}
 	for _, s := range fileSlots(replaced) {
@@ -72,7 +73,7 @@ func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[stri
 	case len(refs) == 0:
 		return known, nil
 	case tx.Caller().IsTenant():
-		return nil, entity.Errorf(entity.Denied, "files belong to people: name one in the header Kith-User")
+		return nil, errAttachmentRequiresUser
 	}
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
 	for i, f := range own.GetFiles() {
@@ -81,7 +82,7 @@ func describeFiles(tx *entity.Tx, refs []string, replaced *pb.Content) (map[stri
 	return known, err
 }
 
-// Files returns the refs of the files on this server that a content carries, each once.
+// Files returns the distinct refs in c that point to files on this server.
 func Files(c *pb.Content) (refs []string) {
 	for _, s := range fileSlots(c) {
 		if ref := s.media.GetRef(); IsFile(ref) && !slices.Contains(refs, ref) {
@@ -91,24 +92,26 @@ func Files(c *pb.Content) (refs []string) {
 	return refs
 }
 
-// ReserveFiles keeps the files of a message that is not sent yet, or lets them go.
+// ReserveFiles prevents the files of an unsent message from being deleted. If ended is set, it releases
+// the reservation.
 func ReserveFiles(tx *entity.Tx, refs []string, ended bool) {
 	if len(refs) > 0 {
 		tx.Continue(&pb.ReserveFilesRequest{Refs: refs, Ended: ended})
 	}
 }
 
-// RequireFileAccess is RequireReader without those who were removed. They keep the words that their devices
-// have got anyway, but not the chance to fetch all that they have never opened.
+// RequireFileAccess is like RequireReader, but rejects members who were removed. They can still read text,
+// which their devices already received, but can no longer download files.
 func RequireFileAccess(v entity.Viewer) (*pb.Member, error) {
 	me, err := RequireReader(v)
 	if me.GetExpelled() {
-		return nil, entity.Errorf(entity.Denied, "you were removed from this conversation, so you can only read its old texts")
+		return nil, errRemovedFromChat
 	}
 	return me, err
 }
 
-// MessageForDownload returns a message whose files the caller may fetch. Of a post they need not be a member, and me is nil.
+// MessageForDownload returns the message at seq if the caller may download its files. Posts do not require
+// membership, and me is nil for them.
 func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
 	if HasPosts(v) {
 		if _, post, err := Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
@@ -156,7 +159,6 @@ func slotsOfItems(items []*pb.Album_Item) (all []fileSlot) {
 	return all
 }
 
-// visualSlots returns the slots of an image or of a video.
 func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 	if video == nil {
 		return []fileSlot{{image.GetMedia(), image}}
@@ -164,7 +166,7 @@ func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 	return []fileSlot{{video.GetPoster().GetMedia(), video.Poster}, {video.Media, video}}
 }
 
-// fill writes what is known about a file into its slot, unless it is of the wrong kind.
+// fill copies f's metadata into the slot. It returns an error if the file type does not match the slot.
 func (s fileSlot) fill(f *pb.OwnFile) error {
 	facts := f.Metadata
 	s.media.Mime, s.media.Bytes = facts.Mime, facts.Bytes
@@ -172,22 +174,22 @@ func (s fileSlot) fill(f *pb.OwnFile) error {
 	case *pb.File:
 		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
-	case *pb.Voice: // Browsers record sound in the formats of videos.
-		return requireKind(facts.Kind == pb.FileMetadata_AUDIO || facts.Kind == pb.FileMetadata_VIDEO, "sound")
+	case *pb.Voice: // Browsers record audio in video containers.
+		return requireKind(facts.Kind == pb.FileMetadata_AUDIO || facts.Kind == pb.FileMetadata_VIDEO, "audio")
 	case *pb.Video:
 		if in.Width == 0 || in.Height == 0 {
 			in.Width, in.Height = in.Poster.GetWidth(), in.Poster.GetHeight()
 		}
-		return requireKind(facts.Kind == pb.FileMetadata_VIDEO, "film")
+		return requireKind(facts.Kind == pb.FileMetadata_VIDEO, "video")
 	case *pb.Image:
 		if in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur; in.Once {
 			in.Blur = nil
 		}
 	}
-	return requireKind(facts.Kind == pb.FileMetadata_IMAGE, "picture")
+	return requireKind(facts.Kind == pb.FileMetadata_IMAGE, "image")
 }
 
-// file is the reverse of fill.
+// file reconstructs the metadata that fill stored in the slot.
 func (s fileSlot) file() *pb.OwnFile {
 	f := &pb.OwnFile{Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: s.media.Mime, Bytes: s.media.Bytes}}
 	switch in := s.in.(type) {
@@ -203,15 +205,16 @@ func (s fileSlot) file() *pb.OwnFile {
 	return f
 }
 
-func requireKind(is bool, noun string) error {
+func requireKind(is bool, kind string) error {
 	if !is {
-		return entity.Errorf(entity.Invalid, "this file is not a %s; send it as a document", noun)
+		return errFileTypeMismatch.With(kind)
 	}
 	return nil
 }
 
-// SanitizeFileName returns a name that is safe to save a file under: without folders, and without the invisible
-// characters that make "photo\u202egpj.exe" look like an image. A long one loses its beginning.
+// SanitizeFileName returns a name that is safe to save a file under. It strips directories and the
+// invisible characters that make "photo\u202egpj.exe" look like an image. Long names are truncated from
+// the front, which preserves the extension.
 func SanitizeFileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
@@ -225,15 +228,15 @@ func SanitizeFileName(name string) string {
 
 func validateImage(p *policy.Policy, image *pb.Image) error {
 	if image.GetOnce() && !IsFile(image.Media.GetRef()) {
-		return entity.Errorf(entity.Invalid, "only a picture that was uploaded to this server can open once")
+		return entity.ErrFieldInvalid.With("image.once", "requires an image that was uploaded to this server")
 	}
 	return firstError(validateMedia(image.GetMedia()), validateCaption(p, image.GetCaption()))
 }
 
-// validatePart checks an image that is a part of something else.
+// validatePart validates an image that is used as a video poster or an album item.
 func validatePart(image *pb.Image) error {
 	if image.Once || image.Caption != "" {
-		return entity.Errorf(entity.Invalid, "a poster or a picture of an album has no caption, and cannot open once")
+		return errInvalidEmbeddedImage
 	}
 	return validateMedia(image.Media)
 }
@@ -249,14 +252,14 @@ func validateVideo(p *policy.Policy, video *pb.Video) error {
 
 func validateVoice(voice *pb.Voice) error {
 	if len(voice.GetWaveform()) > maxWaveform {
-		return entity.Errorf(entity.TooLarge, "a waveform has at most %d values", maxWaveform)
+		return entity.ErrTooManyItems.With("voice.waveform", maxWaveform)
 	}
 	return validateMedia(voice.GetMedia())
 }
 
 func validateAlbum(p *policy.Policy, album *pb.Album) error {
 	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
-		return entity.Errorf(entity.Invalid, "an album has 2 to %d pictures or films", maxAlbum)
+		return errInvalidAlbumSize.With(maxAlbum)
 	}
 	return firstError(validateItems(p, album.Items), validateCaption(p, album.Caption))
 }
@@ -274,4 +277,4 @@ func validateItems(p *policy.Policy, items []*pb.Album_Item) error {
 	return nil
 }
 
-func validateMedia(m *pb.Media) error { return nonEmpty(m.GetRef(), "the medium needs a ref") }
+func validateMedia(m *pb.Media) error { return nonEmpty(m.GetRef(), "media.ref") }

@@ -5,10 +5,9 @@ import (
 	"kith/actors/pb"
 )
 
-// Kind has the rules for conversations. Members may read what was said while
-// they were there, except what they deleted for themselves. Events store their authors as
-// member numbers. Events are sent to the current members, or, in a large conversation, to
-// subscribers.
+// Kind defines the kernel rules for conversations. Members can read the events from their time as members,
+// except messages that they deleted for themselves. Authors are stored as member numbers. Events are sent
+// to all current members or, in a large conversation, to subscribed clients.
 var Kind = entity.KindRules{
 	Channel:       "c:",
 	ReadScope:     readScope,
@@ -21,22 +20,22 @@ var Kind = entity.KindRules{
 	Expire:        func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
 }
 
-// author returns the member number that an event stores, or 0. In a channel only admins
-// sign, and only if it has signatures, because subscribers must stay anonymous.
+// author returns the member number to store as an event's author, or 0 for none. A channel records only
+// admins, and only if signatures are on, because subscribers must stay anonymous.
 func author(v entity.Viewer, c entity.Caller) uint32 {
 	m := lookupMember(v, c)
 	if !isCurrent(m) && Of(v).GetType() != pb.Conversation_DIRECT && !IsThread(v) || !signs(v, m) {
 		return 0
 	}
-	return m.GetNumber() // Also with a closed side, which must not show.
+	return m.GetNumber() // Even for a closed side, which a missing author would reveal.
 }
 
 func signs(v entity.Viewer, m *pb.Member) bool {
 	return !HidesMembers(v) || m.Role >= pb.Role_ADMIN && Of(v).Signatures
 }
 
-// audience returns who receives the events. For a large conversation it reads no members, so
-// that an event costs the same for any number of them.
+// audience returns the recipients of events. For a large conversation it reads no member rows, so the cost
+// of an event is independent of the member count.
 func audience(v entity.Viewer) *entity.Audience {
 	switch info := Of(v); {
 	case info.GetDissolvedAt() != 0 || info.GetType() == pb.Conversation_THREAD:
@@ -59,8 +58,8 @@ func name(v entity.Viewer, number uint32) string {
 	return row.GetUserId()
 }
 
-// memberOf implements KindRules. Who could never read anything does not know that the conversation
-// exists: somebody whom they have blocked may have opened it.
+// memberOf implements KindRules.Member. knows is false for a member who has never had read access, such as
+// when a user they blocked opened the conversation.
 func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
 	m := lookupMember(v, who)
 	return m.GetNumber(), len(m.GetReadable()) > 0
@@ -85,14 +84,14 @@ func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	return scope
 }
 
-// membershipScope returns the time of a member, without what they have deleted for themselves.
+// membershipScope returns m's readable ranges, excluding the messages that m deleted for themselves.
 func membershipScope(v *entity.View, m *pb.Member) entity.ReadScope {
 	h := hiddenSet{view: v, member: m.Number}
 	return entity.ReadScope{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
 }
 
-// maxCachedHidden is how many hidden messages of a member are read at once. Few people have
-// more; for them each event is looked up.
+// maxCachedHidden limits how many of a member's hidden messages are preloaded. In the rare case that there
+// are more, each event is looked up individually.
 const maxCachedHidden = 256
 
 // hiddenSet holds the messages that a member has deleted for themselves. It loads on first use.
@@ -100,7 +99,7 @@ type hiddenSet struct {
 	view   *entity.View
 	member uint32
 	loaded bool
-	seqs   map[uint64]bool // complete, unless more
+	seqs   map[uint64]bool // incomplete if more is set
 	more   bool
 }
 
@@ -130,7 +129,7 @@ func (h *hiddenSet) read() {
 // cachedAudience is the in-memory list of a loaded conversation's current members.
 type cachedAudience struct {
 	audience *entity.Audience
-	from     uint64 // all of them may read everything from this seq on
+	from     uint64 // every current member may read all events from this seq onward
 }
 
 var audienceCache = entity.NewDerived(CurrentMembers, func(v entity.Viewer) cachedAudience {
@@ -142,16 +141,15 @@ var audienceCache = entity.NewDerived(CurrentMembers, func(v entity.Viewer) cach
 	return h
 })
 
-// Message returns the message at seq, if the caller may see it, as it is now. If it was
-// revoked, it has no content and Revoked is set; if it was edited after the caller left, it
-// has no content either. If the caller may not see it, the error is the same as if there
-// were none.
+// Message returns the current version of the message at seq. Its content is empty if it was revoked, or
+// was edited after the caller left. It returns ErrMessageNotFound both for missing messages and for
+// messages hidden from the caller.
 func Message(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
 	return MessageWithin(v, seq, v.ReadScope(v.Caller()))
 }
 
-// MessageWithin is Message with another scope than the caller's, for instance one that
-// includes what they deleted for themselves.
+// MessageWithin is like Message, but takes an explicit scope, such as one that includes messages the
+// caller deleted for themselves.
 func MessageWithin(v entity.Viewer, seq uint64, scope entity.ReadScope) (*entity.Event, *pb.MessageSent, error) {
 	if scope.Allows(seq) {
 		if e := v.Event(seq); e != nil {
@@ -161,7 +159,7 @@ func MessageWithin(v entity.Viewer, seq uint64, scope entity.ReadScope) (*entity
 			}
 		}
 	}
-	return nil, nil, entity.Errorf(entity.NotFound, "there is no message %d", seq)
+	return nil, nil, ErrMessageNotFound.With(seq)
 }
 
 // ReplyTarget returns the message that a reply refers to, or an error if the caller cannot
@@ -174,14 +172,14 @@ func ReplyTarget(v entity.Viewer, to *pb.Reply) (*entity.Event, *pb.MessageSent,
 	case answered.Revoked:
 		return nil, nil, ErrRevoked.With(to.Seq)
 	case uint64(to.QuoteOffset)+uint64(to.QuoteLength) > uint64(UTF16Units(PlainText(answered.Content))):
-		return nil, nil, entity.Errorf(entity.Invalid, "the quote is not within the text of message %d", to.Seq)
+		return nil, nil, errQuoteOutOfRange.With(to.Seq)
 	}
 	return event, answered, nil
 }
 
-// AllMayRead reports whether all current members may see the event at seq, so that its body
-// can be included in an event that is sent to all of them. It returns false if it would have
-// to read too much to be sure; clients then request the message.
+// AllMayRead reports whether every current member can see the event at seq, in which case its body can be
+// embedded in a broadcast event. It returns false if an exact check would be expensive; clients then fetch
+// the message.
 func AllMayRead(tx *entity.Tx, seq uint64) bool {
 	if IsStubbed(tx, seq) {
 		return false
@@ -194,8 +192,8 @@ func AllMayRead(tx *entity.Tx, seq uint64) bool {
 	return seq >= from && !HiddenCounts.Has(tx, pb.HiddenCountKey{Seq: seq})
 }
 
-// IsAuthor reports whether the caller counts as the author of a message. Posts without a
-// signature belong to the channel, so all its admins do.
+// IsAuthor reports whether the caller is the author of a message. Every admin of a channel counts as the
+// author of its unsigned posts.
 func IsAuthor(v entity.Viewer, message *entity.Event) bool {
 	if message.By == "" && HidesMembers(v) {
 		return lookupMember(v, v.Caller()).GetRole() >= pb.Role_ADMIN
@@ -203,8 +201,8 @@ func IsAuthor(v entity.Viewer, message *entity.Event) bool {
 	return message.By == v.Caller().User
 }
 
-// Hide deletes a message for one reader. hidden is false if they had deleted it before.
-// gone means that all current and former members have now deleted it.
+// Hide deletes a message for one reader. hidden is false if the reader had already deleted it. gone
+// reports whether all current and former members have now deleted it.
 func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 	key := pb.HiddenMessageKey{Member: reader.Number, Seq: seq}
 	if Hidden.Has(tx, key) {
@@ -218,8 +216,8 @@ func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 	return true, hiddenByAll(tx, seq, count.Members)
 }
 
-// hiddenByAll reports whether all current and former members have deleted a message for themselves,
-// except those who were erased, and assistants, which never delete anything.
+// hiddenByAll reports whether all current and former members have deleted a message for themselves. It
+// ignores erased users and assistants, which never delete messages.
 func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	info := Of(tx)
 	left := info.NextNumber - 1 - by
@@ -237,14 +235,15 @@ func hiddenByAll(tx *entity.Tx, seq uint64, by uint32) bool {
 	return left == 0
 }
 
-// MarkDeletedByAll notes that a message is erased because everybody has deleted it for themselves.
+// MarkDeletedByAll records that a message was erased because every member deleted it for themselves.
 func MarkDeletedByAll(tx *entity.Tx, seq uint64) {
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
 	count.ErasedByAll = true
 	HiddenCounts.Put(tx, pb.HiddenCountKey{Seq: seq}, count)
 }
 
-// WasDeletedByAll reports whether a message was erased for that reason, and not revoked.
+// WasDeletedByAll reports whether a message was erased because every member deleted it, as opposed to
+// being revoked.
 func WasDeletedByAll(v entity.Viewer, seq uint64) bool {
 	count, _ := HiddenCounts.Get(v, pb.HiddenCountKey{Seq: seq})
 	return count.GetErasedByAll()

@@ -5,8 +5,8 @@ import (
 	"kith/actors/pb"
 )
 
-// HidesMembers reports whether members cannot see each other. In a channel they only see
-// its admins, and on a page only its owner.
+// HidesMembers reports whether members are hidden from each other. Only the admins of a channel and the
+// owner of a page are visible.
 func HidesMembers(v entity.Viewer) bool { return hidesMembers(Of(v)) }
 
 func hidesMembers(info *pb.Conversation) bool {
@@ -14,10 +14,10 @@ func hidesMembers(info *pb.Conversation) bool {
 	return is == pb.Conversation_CHANNEL || is == pb.Conversation_PAGE
 }
 
-// SeesMembers reports whether a member can see all others.
+// SeesMembers reports whether m can see the full member list.
 func SeesMembers(v entity.Viewer, m *pb.Member) bool {
 	return !HidesMembers(v) || m.GetRole() >= pb.Role_ADMIN
 }
 
-// Name returns the user id of a current or former member by their number, or "".
+// Name returns the user ID for a member number, or "" if the member is unknown or erased.
 func Name(v entity.Viewer, number uint32) string { return name(v, number) }

@@ -6,20 +6,20 @@ import (
 	"kith/actors/pb"
 )
 
-// AddMembers adds members with a role, and then emits said, which is the first event that they
-// receive. It returns the seq of that event. New members may read from there on, or from the
-// beginning if the conversation shows its history to them. Members who return keep their
-// numbers, and what they could read before. Their dialogs are updated by tells.
+// AddMembers adds users with the given role, emits said as the first event that they receive, and returns
+// its seq. New members can read from that event onward, or from the start if the history is visible.
+// Returning members keep their member numbers and earlier readable ranges. Dialogs are updated
+// asynchronously.
 //
-// If the conversation is large, or if said is nil, no event is emitted: otherwise a hundred
-// thousand joins would fill the log. Enter then returns the seq of the last event, which is
-// BecameLarge if these members have made it so.
+// No event is emitted if said is nil, or in a large conversation, where joins would flood the log.
+// AddMembers then returns the latest seq. If these users make the conversation large, BecameLarge is
+// emitted instead of said.
 func AddMembers(tx *entity.Tx, said entity.Message, role pb.Role, users ...string) (uint64, error) {
 	return addMembers(tx, said, role, pb.Admission_HOW_UNSPECIFIED, 0, users)
 }
 
-// Admit is AddMembers for ordinary members of a conversation with admins. Their rows and the admin log say how they have come.
-// by is the member number of whoever has let them in; 0: nobody.
+// Admit is like AddMembers for ordinary members of a conversation that has admins. It records how they
+// joined in their rows and in the admin log. by is the number of the member who admitted them, or 0.
 func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, users ...string) error {
 	if !HidesMembers(tx) {
 		for _, user := range users {
@@ -34,7 +34,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	info := Info.Edit(tx)
 	from := max(1, info.Begins)
 	if info.HistoryHidden {
-		from = tx.Head().Seq + 1 // The seq of said.
+		from = tx.Head().Seq + 1 // the seq of the join event
 	}
 	for _, user := range users {
 		if err := activateMember(tx, info, user, role, how, from); err != nil {
@@ -47,7 +47,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	switch {
 	case info.Large:
 	case int(info.Members) > largeAbove.Of(tx):
-		seq = tx.EmitAnonymous(&pb.BecameLarge{}) // While it is still small, so that all members get it.
+		seq = tx.EmitAnonymous(&pb.BecameLarge{}) // Emit before setting Large, so that all members receive it.
 		info = Info.Edit(tx)
 		info.Large = true
 		Info.Put(tx, info)
@@ -64,8 +64,9 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	return seq, nil
 }
 
-// OnTribeJoin declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
-// would not do: there are many ways to join, and large conversations have no events for joins.
+// OnTribeJoin registers a function that runs after users join a tribe or one of its groups. An error
+// rejects the join. Ordinary hooks cannot do this, because many methods add members and large
+// conversations emit no join events.
 func OnTribeJoin(entered func(tx *entity.Tx, users []string, by uint32) error) entity.Part {
 	return entity.Define("tribes", tribeJoinHook(entered))
 }
@@ -73,8 +74,8 @@ func OnTribeJoin(entered func(tx *entity.Tx, users []string, by uint32) error) e
 // tribeJoinHook runs after users join a tribe or one of its groups. An error rejects the join.
 type tribeJoinHook func(tx *entity.Tx, users []string, by uint32) error
 
-// ActiveMembers returns those of some users who are members, and have shown that they want to be: they have
-// joined by themselves, or have written something. An app brings together whom it likes.
+// ActiveMembers returns the given users who are current members and either joined voluntarily or have sent
+// a message. Members added by the app's backend always count as active.
 func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 	for _, user := range users {
 		m, there := Member(v, user)
@@ -89,8 +90,9 @@ func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 	return they
 }
 
-// AcquaintedMembers returns those of some members whom the caller knows by the way in which both have come. Anybody can find an open
-// tribe and walk in, so that introduces nobody, also after it was closed. For whoever has walked into one of its groups, the tribe decides.
+// AcquaintedMembers returns the given members who are acquainted with the caller, based on how each
+// joined. Anyone can join an open tribe, so joining that way creates no acquaintances, even if the tribe
+// is closed later. For members who joined a tribe's open group, the check is delegated to the tribe.
 func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []string) {
 	info := Of(v)
 	if info.Type != pb.Conversation_TRIBE && info.ParentId == 0 {
@@ -107,32 +109,33 @@ func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []s
 	if info.ParentId == 0 || len(unsure) == 0 {
 		return they
 	}
-	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Without an answer, nobody is.
+	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Fail closed.
 	return append(they, above.GetUserIds()...)
 }
 
-// maxIntervals is how often somebody can rejoin a conversation that hides its history from
-// new members. Their row has an interval for each time.
+// maxIntervals limits how often a user can rejoin a conversation with hidden history. Each join adds an
+// interval to the member's row.
 const maxIntervals = 256
 
-// RequireEligible returns an error if a user can never be a member, whoever invites them.
+// RequireEligible returns an error if user can never join, because of a user number collision or too many
+// rejoins.
 func RequireEligible(tx *entity.Tx, user string) error {
 	switch m, ok := Members.Get(tx, memberKey(tx, user)); {
 	case ok && m.UserId != user:
-		return entity.Errorf(entity.Conflict, "%s cannot be in this conversation, because their number belongs to another member", user)
+		return errMemberNumberCollision.With(user)
 	case len(m.GetReadable()) >= maxIntervals:
-		return entity.Errorf(entity.TooLarge, "%s has joined and left this conversation too often", user)
+		return errTooManyRejoins.With(user)
 	}
 	return nil
 }
 
-// activateMember writes the rows of a new or returning member, who may read from a seq on.
+// activateMember writes the rows of a new or returning member, whose readable range starts at seq from.
 func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.Role, how pb.Admission_How, from uint64) error {
 	if err := RequireEligible(tx, user); err != nil {
 		return err
 	}
 	if entity.IsAssistant(user) && info.Type != pb.Conversation_DIRECT && info.Type != pb.Conversation_GROUP {
-		return entity.Errorf(entity.Invalid, "an assistant can only be added to a group")
+		return errAssistantRequiresGroup
 	}
 	key, m := editOrCreateMember(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
@@ -149,7 +152,7 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 	return nil
 }
 
-// editOrCreateMember returns the row of a member for changes. A new one gets a number.
+// editOrCreateMember returns a mutable member row, and assigns a member number if the row is new.
 func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.MemberKey, *pb.Member) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
@@ -162,7 +165,7 @@ func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.M
 	return key, m
 }
 
-// putMember writes the row of a member, and updates the table of admins.
+// putMember writes a member row and keeps the Admins index in sync.
 func putMember(tx *entity.Tx, key pb.MemberKey, m *pb.Member) {
 	Members.Put(tx, key, m)
 	switch staff := m.Role >= pb.Role_ADMIN; {
@@ -174,7 +177,8 @@ func putMember(tx *entity.Tx, key pb.MemberKey, m *pb.Member) {
 	}
 }
 
-// openInterval adds [from, …) to what a member may read. Intervals stay sorted and do not touch.
+// openInterval appends an open-ended interval that starts at from, merging any intervals that overlap or
+// adjoin it.
 func openInterval(readable []*pb.Interval, from uint64) []*pb.Interval {
 	for len(readable) > 0 {
 		last := readable[len(readable)-1]
@@ -187,8 +191,8 @@ func openInterval(readable []*pb.Interval, from uint64) []*pb.Interval {
 	return append(readable, &pb.Interval{From: from})
 }
 
-// RemoveMember emits said and then removes a member. It is the last event that they receive and may
-// read, also in a large conversation. Their dialogs are updated by a tell.
+// RemoveMember emits the event said and then removes user. That event is the last one the user can read,
+// and is delivered to them even in a large conversation. Their dialog is updated asynchronously.
 func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	key := memberKey(tx, user)
 	if _, removed := said.(*pb.MemberRemoved); removed && !Bans.Has(tx, pb.BanKey(key)) {
@@ -203,7 +207,7 @@ func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 	Info.Put(tx, info)
 }
 
-// MarkExpelled notes that somebody is not a member any more against their will, also if they had left just in time.
+// MarkExpelled records that user was removed by a moderator, even if they had already left voluntarily.
 func MarkExpelled(tx *entity.Tx, user string) {
 	key := memberKey(tx, user)
 	if m := Members.Edit(tx, key); m.Number != 0 && !m.Expelled {
@@ -212,7 +216,7 @@ func MarkExpelled(tx *entity.Tx, user string) {
 	}
 }
 
-// ClearMessages has all messages of somebody revoked. However often that is asked for, each event is looked at only once.
+// ClearMessages revokes all of a user's messages in the background. Repeated calls never rescan an event.
 func ClearMessages(tx *entity.Tx, user uint64) {
 	key := pb.MemberKey{User: user}
 	if m := Members.Edit(tx, key); m.Number != 0 && m.Cleared < tx.Head().Seq {
@@ -222,7 +226,7 @@ func ClearMessages(tx *entity.Tx, user uint64) {
 	}
 }
 
-// deactivateMember updates the rows of a member who has left with the event at seq.
+// deactivateMember ends a membership at seq and notifies the user's entity.
 func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, seq uint64) {
 	m := Members.Edit(tx, key)
 	if retainDenials(info, m); tx.Mutant(mutant.RestrictionLost) {
@@ -238,14 +242,14 @@ func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, se
 	tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogLeftRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId})
 }
 
-// closeAt changes a member's row to that of a former member.
+// closeAt turns m into a former member who can read up to seq.
 func closeAt(m *pb.Member, seq uint64) {
 	m.Role, m.Roles, m.Title = pb.Role_ROLE_UNSPECIFIED, nil, ""
 	m.Readable[len(m.Readable)-1].Through = seq
 }
 
-// Dissolve emits said and ends the conversation: from then on nobody receives events,
-// writes or joins. ClosePage then updates the rows of the members, page by page.
+// Dissolve emits said as the conversation's final event. Afterward no one can send, receive or join. Call
+// ClosePage to update the member rows in batches.
 func Dissolve(tx *entity.Tx, said entity.Message) {
 	ClearAdminLog(tx)
 	seq := tx.EmitLast(said, entity.Everybody)
@@ -254,9 +258,8 @@ func Dissolve(tx *entity.Tx, said entity.Message) {
 	Info.Put(tx, info)
 }
 
-// ClosePage updates the rows of the next members of a dissolved conversation, and their
-// dialogs. It starts after a user number, and returns the last one and whether there are
-// more.
+// ClosePage ends one batch of memberships in a dissolved conversation, starting after the given user
+// number. It returns the last user number processed and whether more members remain.
 func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 	info := Info.Edit(tx)
 	most := MaxInvites.Of(tx)
@@ -272,8 +275,8 @@ func ClosePage(tx *entity.Tx, after uint64) (last uint64, more bool) {
 	return last, more
 }
 
-// MembersAfter returns the user ids of current members in the order of their user numbers, after
-// one of them, and the cursor of the next page; empty: there is none.
+// MembersAfter returns the user IDs of up to limit current members, in user number order, starting after
+// the given number. cursor is empty on the last page.
 func MembersAfter(v entity.Viewer, after uint64, limit int) (users []string, cursor string) {
 	last := uint64(0)
 	for key := range CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: after}) {

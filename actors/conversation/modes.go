@@ -8,18 +8,21 @@ import (
 	"kith/actors/pb"
 )
 
-// RequireUnprotected returns an error if the caller must leave a message in this conversation. What holds for a
-// message also holds for all later ones.
+// RequireUnprotected returns an error if content protection prevents the caller from copying the message
+// at seq out of the conversation. If a message is protected, so are all later ones.
 func RequireUnprotected(v entity.Viewer, seq uint64) error {
 	if (len(Of(v).GetProtectedBy()) > 0 || IsThread(v)) && ProtectionApplies(v, lookupMember(v, v.Caller()), seq) {
-		return entity.Errorf(entity.Denied, "this conversation is protected: its messages cannot be forwarded")
+		return errChatProtected
 	}
 	return nil
 }
 
-// ProtectionApplies reports whether a wish for protection holds for a member and a message. In a direct conversation, the wish
-// of the other person holds only for somebody who has taken part and whose side has been open since it was made,
-// and not for what they had with an erased person of the same id. Comments are protected with their post.
+// ProtectionApplies reports whether the message at seq is protected from member m. Comments inherit the
+// protection of their post.
+//
+// In a direct conversation, protection set by the peer applies only if m has participated and m's side has
+// been open at some point since it was set. It does not cover messages exchanged with an erased user whose
+// ID the peer reuses.
 func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
 	if IsThread(v) {
@@ -40,7 +43,7 @@ func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	return isCurrent(m) || slices.ContainsFunc(info.ProtectedSeqs, func(at uint64) bool { return at <= heard })
 }
 
-// ClearProtection takes back the wish of a member, if they have one.
+// ClearProtection removes the given member's protection setting, if any.
 func ClearProtection(info *pb.Conversation, number uint32) {
 	if i := slices.Index(info.ProtectedBy, number); i >= 0 {
 		info.ProtectedBy = slices.Delete(info.ProtectedBy, i, i+1)
@@ -50,8 +53,8 @@ func ClearProtection(info *pb.Conversation, number uint32) {
 	}
 }
 
-// SetDiscreet decides whether a member shows the others what they read here, and that they type.
-// It reports whether that is a change.
+// SetDiscreet turns m's discreet mode on or off, and reports whether it changed. Discreet mode hides read
+// receipts and typing indicators.
 func SetDiscreet(tx *entity.Tx, m *pb.Member, on bool) (changed bool) {
 	key := pb.ReadMarkerKey{Member: m.Number}
 	row := Markers.Edit(tx, key)
@@ -70,17 +73,17 @@ func SetDiscreet(tx *entity.Tx, m *pb.Member, on bool) (changed bool) {
 	return true
 }
 
-// Discreet reports whether a member is discreet here.
+// Discreet reports whether m has discreet mode on in this conversation.
 func Discreet(v entity.Viewer, m *pb.Member) bool {
 	if Of(v).GetDiscreet() == 0 {
-		return false // As in most conversations, so this saves a row.
+		return false // The common case needs no marker lookup.
 	}
 	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	return row.GetDiscreet()
 }
 
-// SignalNonDiscreet sends a signal about the caller to the members who are not discreet, except to some
-// user numbers, which are sorted. Members may be read one by one, so it is for small conversations.
+// SignalNonDiscreet sends a signal from the caller to members who are not in discreet mode, skipping the
+// sorted user numbers in except. It may read every member row, so use it only in small conversations.
 func SignalNonDiscreet(tx *entity.Tx, body entity.Message, except []uint64) {
 	if Of(tx).GetDiscreet() == 0 && len(except) == 0 {
 		tx.Signal(body)

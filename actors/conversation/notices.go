@@ -7,14 +7,15 @@ import (
 	"kith/actors/pb"
 )
 
-// Notify puts a notice into somebody's activity, from where it is pushed. Unless it names a tribe or a page, it is about this one.
+// Notify adds a notice to a user's activity list, which triggers a push notification.
+// notice.ConversationId defaults to this conversation.
 func Notify(tx *entity.Tx, notice *pb.NotifyOfPostRequest) {
 	notice.ConversationId = cmp.Or(notice.ConversationId, tx.Self().ID)
 	tx.Tell(entity.User(tx.Self().Tenant, notice.UserId), notice)
 }
 
-// Originator returns who has caused a message: its author or, for the answer of an assistant, whoever has asked. Somebody who
-// has blocked that person must not be reached by it.
+// Originator returns the user responsible for a message: its author or, for an assistant's answer, the
+// user who asked. Block checks must use this user.
 func Originator(v entity.Viewer, e *entity.Event) string {
 	if sent, ok := e.Body.(*pb.MessageSent); ok && entity.IsAssistant(e.By) && sent.ReplyTo != 0 {
 		if question := v.Event(sent.ReplyTo); question != nil {
@@ -24,7 +25,7 @@ func Originator(v entity.Viewer, e *entity.Event) string {
 	return e.By
 }
 
-// Owner returns the user id of the owner, or "" if there is none.
+// Owner returns the owner's user ID, or "" if there is no owner.
 func Owner(v entity.Viewer) string {
 	for m := range Moderators(v) {
 		if m.Role == pb.Role_OWNER {
@@ -34,10 +35,12 @@ func Owner(v entity.Viewer) string {
 	return ""
 }
 
-// maxNotifiedModerators bounds the moderators who get a notice of what waits for them. A tribe can have hundreds, who need not all come running.
+// maxNotifiedModerators limits how many moderators are notified of a pending item, since a tribe can have
+// hundreds.
 const maxNotifiedModerators = 20
 
-// ModeratorsToNotify returns the first moderators who have a right, except one.
+// ModeratorsToNotify returns up to maxNotifiedModerators moderators who have right, skipping the user
+// except.
 func ModeratorsToNotify(v entity.Viewer, right pb.Right_Kind, except string) (they []*pb.Member) {
 	for m := range Moderators(v) {
 		if m.UserId != except && Can(v, m, right) {

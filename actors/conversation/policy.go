@@ -7,49 +7,54 @@ import (
 	"kith/actors/policy"
 )
 
-// Limits of a message.
+// Message limits.
 var (
 	maxTextBytes = policy.NewInt("max_text_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 32 << 10,
 		Profiles: map[string]int{"easemob": 5 << 10},
-		About:    "bounds a text in bytes of UTF-8; 0: only max_text_utf16 applies. easemob: 5 KiB, as in Easemob."})
+		About: "limits the length of a text message in UTF-8 bytes. If it is 0, only max_text_utf16 applies. The easemob profile " +
+			"matches Easemob's 5 KiB."})
 	maxTextUTF16 = policy.NewInt("max_text_utf16", 4096, policy.Setting[int]{Unit: "UTF-16 units", Min: 0, Max: 16 << 10,
 		Profiles: map[string]int{"easemob": 0},
-		About:    "bounds a text in UTF-16 units, which clients use; 0: only max_text_bytes applies. 4,096: as in Telegram.",
-		Check:    checkTextLimit})
+		About: "limits the length of a text message in UTF-16 code units. If it is 0, only max_text_bytes applies. The default " +
+			"matches Telegram.",
+		Check: checkTextLimit})
 	maxCaptionUTF16 = policy.NewInt("max_caption_utf16", 1024, policy.Setting[int]{Unit: "UTF-16 units", Min: 0, Max: 16 << 10,
-		About: "bounds the caption of an image, a video or a file. 1,024: as in Telegram."})
+		About: "limits the length of an image, video or file caption. The default matches Telegram."})
 	maxPostUTF16 = policy.NewInt("max_post_utf16", 5000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 8000,
-		About: "bounds the text of a post. 5,000: in any script it fits into max_content_bytes, with nine images."})
+		About: "limits the length of a post's text. At the default, a post in any script fits within max_content_bytes along with 9" +
+			" images."})
 	maxEntities = policy.NewInt("max_entities", 100, policy.Setting[int]{Unit: "entities", Min: 0, Max: 1000,
-		About: "bounds the entities of a text, such as links and bold parts. 100: as in Telegram."})
+		About: "limits the number of entities in a text, such as links and bold spans. The default matches Telegram."})
 	maxMentions = policy.NewInt("max_mentions", 50, policy.Setting[int]{Unit: "entities", Min: 0, Max: 1000,
-		About: "bounds the mentions in a text. 50: as in Telegram, which notifies nobody if there are more."})
-	// Most is 32 KiB because as JSON that is less than the 64 KiB of a frame.
+		About: "limits the number of mentions in a text. The default matches Telegram, which sends no notifications above that " +
+			"number."})
+	// Max is 32 KiB so that the JSON encoding fits in a 64 KiB frame.
 	maxContentBytes = policy.NewInt("max_content_bytes", 24<<10, policy.Setting[int]{Unit: "bytes", Min: 1 << 10, Max: 32 << 10,
-		About: "bounds a message of any type, as protobuf. 24 KiB: enough for the longest text with 100 entities, and its JSON " +
-			"is less than 64 KiB, the most that a client may send."})
+		About: "limits the protobuf size of a message of any type. The default fits the longest text with 100 entities, and keeps " +
+			"its JSON encoding below the 64 KiB request limit."})
 	HistoryPage = policy.NewInt("history_page", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
-		About: "bounds the messages in one page of history."})
+		About: "limits the number of messages in one page of history."})
 )
 
-// Limits of a conversation.
+// Conversation limits.
 var (
 	maxNameChars = policy.NewInt("max_name_chars", 128, policy.Setting[int]{Unit: "code points", Min: 1, Max: 255,
-		About: "bounds the name of a group or a channel. 128: as in Telegram and Easemob."})
+		About: "limits the length of a group or channel name. The default matches Telegram and Easemob."})
 	maxAnnouncementChars = policy.NewInt("max_announcement_chars", 512, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
-		About: "bounds the announcement of a group and the description of a channel. 512: as in Easemob."})
+		About: "limits the length of a group's announcement or a channel's description. The default matches Easemob."})
 	MaxInvites = policy.NewInt("max_invites", 100, policy.Setting[int]{Unit: "people", Min: 1, Max: 100,
-		About: "bounds the people whom one call can invite. 100: each takes four rows and a tell, " +
-			"and nobody selects more by hand."})
+		About: "limits the number of users that one call can invite. Each invitation costs four rows and a tell, and users rarely " +
+			"select more by hand."})
 	MaxAcquainted = policy.NewInt("max_acquainted", 500, policy.Setting[int]{Unit: "members", Min: 0, Max: 5000,
-		About: "bounds the members of a group whose members count as acquainted, so that they may see more of each other. 500: in larger ones, people do not know each other."})
-	// Most is 500 because a Step lists each member of a small conversation.
+		About: "is the size of the largest group whose members count as acquainted for privacy rules. Members of larger groups are " +
+			"unlikely to know each other."})
+	// Max is 500 because each Step in a small conversation enumerates all members.
 	largeAbove = policy.NewInt("large_above", 500, policy.Setting[int]{Unit: "members", Min: 2, Max: 500,
-		About: "is the number of members above which a conversation is large: its events are only sent to subscribers, and joins are counted " +
-			"but not logged. 500: listing so many receivers takes about 10 µs, and each gets a push."})
+		About: "is the member count above which a conversation becomes large: events are sent only to subscribed clients, and joins" +
+			" are not logged. Listing 500 recipients takes about 10 µs, and each one receives a push."})
 	smallBelow = policy.NewInt("small_below", 400, policy.Setting[int]{Unit: "members", Min: 1, Max: 499,
-		About: "is the number of members below which a large conversation is small again. 400: clearly less than large_above, " +
-			"so that a single member who joins and leaves does not switch it each time.",
+		About: "is the member count below which a large conversation becomes small again. Keep it well below large_above, so that " +
+			"one member joining and leaving does not switch modes each time.",
 		Check: checkSmallBelow})
 )
 

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-// filterBlockSeqs is for how many seqs a PostFilter reads the settings at once.
+// filterBlockSeqs is the size of the seq range for which a PostFilter loads post settings in one scan.
 const filterBlockSeqs = 256
 
 // PostFilter reports which posts or comments are hidden from the caller, without reading their
@@ -17,9 +17,9 @@ const filterBlockSeqs = 256
 // A post that passes may still be revoked or deleted, so read it through the caller's ReadScope.
 type PostFilter struct {
 	reader   *Reader
-	parent   *pb.PostAccessResponse // in a thread
+	parent   *pb.PostAccessResponse // set only in a thread
 	settings map[uint64]*pb.PostSettings
-	loaded   map[uint64]bool // by seq / filterBlockSeqs
+	loaded   map[uint64]bool // keyed by seq / filterBlockSeqs
 	hidden   map[visibilityClass]bool
 }
 
@@ -42,7 +42,8 @@ func NewPostFilter(v entity.Viewer) *PostFilter {
 // ClassCount returns the number of visibility classes evaluated so far.
 func (s *PostFilter) ClassCount() int { return len(s.hidden) }
 
-// Hides reports whether the message at seq is hidden, whose author has some member number.
+// Hides reports whether the message at seq is hidden from the caller. author is the author's member
+// number.
 func (s *PostFilter) Hides(seq uint64, author uint32) bool {
 	r, sort := s.reader, s.classOf(seq, author)
 	hidden, known := s.hidden[sort]

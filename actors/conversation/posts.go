@@ -9,24 +9,26 @@ import (
 	"kith/actors/pb"
 )
 
-// A post is a message of a tribe or of a page. It is in the log like any other, so files, polls, edits, exports and
-// erasure work for it, too. But a membership does not say who may read it. A Reader decides that at each reading: it
-// is a part of the conversation's ReadScope, which every read path uses.
+// A post is a message in a tribe or on a page. It is stored like any other message, so files, polls,
+// edits, export and erasure work unchanged. Membership alone does not grant access to a post: a Reader
+// checks every read, as part of the conversation's ReadScope.
 
-// Like is the reaction that counts as a like: the red heart as keyboards send it.
+// Like is the reaction that counts as a like: a red heart with the emoji variation selector that keyboards
+// add.
 const Like = "\u2764\ufe0f"
 
-// MaxChosenReaders bounds the people who can be chosen as the readers of a post. Their numbers are in one row.
+// MaxChosenReaders limits a post's explicit reader list, which is stored in a single row.
 const MaxChosenReaders = 100
 
 const (
-	// maxBlockChecksPerPage bounds the people whom a page of a list asks about blocks. Each takes two of the query_asks.
+	// maxBlockChecksPerPage limits the users that one page of a list checks for blocks. Each check counts
+	// twice against query_asks.
 	maxBlockChecksPerPage = 60
-	// scanWindowSeqs is the least number of events through which a page goes back, if posts are chosen by their content.
+	// scanWindowSeqs is the minimum number of events that a page scans when posts are filtered by content.
 	scanWindowSeqs = 4096
 )
 
-// The tables of posts. The features posts, reactions, comments and meetups write them.
+// Tables for posts, written by the posts, reactions, comments and meetups features.
 var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
 	Reactions      = entity.TableBy[pb.ReactionKey]()
@@ -42,14 +44,15 @@ func HasPosts(v entity.Viewer) bool {
 	return is == pb.Conversation_TRIBE || is == pb.Conversation_PAGE
 }
 
-// HasPerReaderVisibility reports whether no message here is certain to be for all members: in a tribe and in comments,
-// a block hides two people from each other.
+// HasPerReaderVisibility reports whether every message needs a per-reader check. This is true of tribes
+// and threads, where a block hides two users from each other.
 func HasPerReaderVisibility(v entity.Viewer) bool {
 	is := Of(v).GetType()
 	return is == pb.Conversation_TRIBE || is == pb.Conversation_THREAD
 }
 
-// IsRestrictedPost reports whether the message at seq is a post that its author has not meant for all members.
+// IsRestrictedPost reports whether the message at seq is a post whose audience is narrower than all
+// members.
 func IsRestrictedPost(v entity.Viewer, seq uint64) bool {
 	if !HasPosts(v) {
 		return false
@@ -64,9 +67,12 @@ func IsStubbed(v entity.Viewer, seq uint64) bool {
 	return HasPerReaderVisibility(v) || IsRestrictedPost(v, seq)
 }
 
-// ScanWindowStart returns the first seq of a page of posts that are chosen by their content, or 0 if the page reaches the beginning.
-// Such a page must not end after some number of hidden posts: a second account could write all but one of them, and the cursor
-// would tell what that one has. Read it in v.Unlimited: it has twice scanWindowSeqs events at most.
+// ScanWindowStart returns the lowest seq to scan for a page of posts filtered by content, or 0 to scan to
+// the start of the log. The window spans at most 2*scanWindowSeqs events; read it within v.Unlimited.
+//
+// The window is fixed so that the cursor does not depend on hidden posts. If a page ended after N hidden
+// matches, an attacker could write N-1 of them from a second account and learn from the cursor whether
+// another hidden post matches.
 func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
 	if from := (max(1, (before-1)/scanWindowSeqs) - 1) * scanWindowSeqs; from > Of(v).GetBegins() {
 		return from
@@ -74,8 +80,9 @@ func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
 	return 0
 }
 
-// DeliveredScope is the caller's ReadScope without the messages that are delivered as stubs. It asks nobody, so a list of dialogs costs the same
-// with tribes in it, and no device is given a post that it would have to delete after a block.
+// DeliveredScope returns m's ReadScope without the messages that are delivered as stubs. It queries no
+// other entity, so tribes add no cost to the dialog list, and devices never store a post that a later
+// block would require them to delete.
 func DeliveredScope(v *entity.View, m *pb.Member) entity.ReadScope {
 	scope := membershipScope(v, m)
 	if own := scope.Hidden; HasPosts(v) {
@@ -88,7 +95,7 @@ func DeliveredScope(v *entity.View, m *pb.Member) entity.ReadScope {
 
 func isMessage(e *entity.Event) bool { return e != nil && e.Type.Class == pb.Class_HISTORY }
 
-// Publish is Send for a message that may be a post with its own readers. readers may be nil.
+// Publish is like Send, but also sets the audience of a post. readers may be nil.
 func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint64, error) {
 	if readers == nil {
 		return Send(tx, message), nil
@@ -98,32 +105,32 @@ func Publish(tx *entity.Tx, message *pb.MessageSent, readers *pb.Readers) (uint6
 		return 0, err
 	}
 	seq := tx.Head().Seq + 1
-	putSettings(tx, seq, row) // First, because the event depends on it.
+	putSettings(tx, seq, row) // Must precede Send, which uses the settings to redact the event.
 	Send(tx, message)
 	recountPost(tx, seq)
 	return seq, nil
 }
 
-// SetReaders checks the readers that the caller has chosen for a post, and writes them into its settings.
+// SetReaders validates a post's audience and stores it in row.
 func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) error {
 	info, kind := Of(v), cmp.Or(readers.Kind, pb.Readers_MEMBERS)
 	switch {
 	case !HasPosts(v):
-		return entity.Errorf(entity.Invalid, "only the posts of tribes and pages have readers of their own")
+		return entity.ErrFieldInvalid.With("readers", "can be set only for posts in a tribe or on a page")
 	case pb.Readers_Kind_name[int32(kind)] == "":
-		return entity.Errorf(entity.Invalid, "there are no readers of the kind %d", kind)
+		return entity.ErrFieldInvalid.With("readers.kind", "must be a known value")
 	case kind == pb.Readers_PUBLIC && !OpenToStrangers(info):
-		return entity.Errorf(entity.Denied, "only a public tribe can have public posts")
+		return errPublicPostRequiresPublicTribe
 	case kind > pb.Readers_MEMBERS && v.Caller().IsTenant():
-		return entity.Errorf(entity.Invalid, "the app can only post for all members, or for everybody")
+		return entity.ErrFieldInvalid.With("readers.kind", "must be MEMBERS or PUBLIC for a post by the app")
 	case (kind == pb.Readers_CHOSEN) != (len(readers.UserIds) > 0):
-		return entity.Errorf(entity.Invalid, "user_ids lists the readers for the kind CHOSEN, and is empty for all others")
-	case kind == pb.Readers_CHOSEN && !isCurrent(lookupMember(v, v.Caller())): // The refusal below would tell them who is a member.
-		return entity.Errorf(entity.Denied, "you are not a member any more, so you cannot choose readers")
+		return entity.ErrFieldInvalid.With("readers.user_ids", "is required if kind is CHOSEN, and must be empty otherwise")
+	case kind == pb.Readers_CHOSEN && !isCurrent(lookupMember(v, v.Caller())): // Otherwise errReaderNotMember would reveal who is a member.
+		return errFormerMemberCannotChooseReaders
 	case len(readers.UserIds) > MaxChosenReaders:
-		return entity.Errorf(entity.TooLarge, "at most %d people can be chosen as readers", MaxChosenReaders)
+		return errTooManyChosenReaders.With(MaxChosenReaders)
 	case kind == pb.Readers_MEMBERS, kind == pb.Readers_FOLLOWERS && info.Type == pb.Conversation_PAGE:
-		kind = pb.Readers_KIND_UNSPECIFIED // Most posts then need no row.
+		kind = pb.Readers_KIND_UNSPECIFIED // Store the default as zero, so that most posts need no row.
 	}
 	if kind != row.Kind {
 		row.OnWeb = kind == pb.Readers_PUBLIC && HasPublicPage(v)
@@ -132,7 +139,7 @@ func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) erro
 	for i, id := range readers.UserIds {
 		m, here := Member(v, id)
 		if !here {
-			return entity.Errorf(entity.Invalid, "only members or followers can be chosen, and number %d of user_ids is none", i+1)
+			return errReaderNotMember.With(i + 1)
 		}
 		row.Chosen = append(row.Chosen, m.Number)
 	}
@@ -141,12 +148,13 @@ func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) erro
 	return nil
 }
 
-// OpenToStrangers reports whether people who are not members can read the public posts of a conversation.
+// OpenToStrangers reports whether non-members can read the conversation's public posts.
 func OpenToStrangers(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen
 }
 
-// RecordResponse notes that the caller has voted in a post or answered to it, in front of those for whom it is now.
+// RecordResponse records that a user other than the author has voted on or RSVPed to a restricted post,
+// expecting only its current audience to see the response.
 func RecordResponse(tx *entity.Tx, seq uint64) {
 	if !IsRestrictedPost(tx, seq) || tx.Event(seq).By == tx.Caller().User {
 		return
@@ -157,7 +165,7 @@ func RecordResponse(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// UpdatePostSettings stores other settings for a post.
+// UpdatePostSettings stores a post's new settings and updates the unread counts.
 func UpdatePostSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 	putSettings(tx, seq, row)
 	recountPost(tx, seq)
@@ -171,7 +179,8 @@ func putSettings(tx *entity.Tx, seq uint64, row *pb.PostSettings) {
 	}
 }
 
-// recountPost makes a post for fewer count as unread for nobody: the count is the same for all members.
+// recountPost excludes a post from all unread counts while it is restricted, because the counts cannot
+// account for per-reader visibility.
 func recountPost(tx *entity.Tx, seq uint64) {
 	ordinal := tx.Event(seq).Ordinal()
 	if fewer := IsRestrictedPost(tx, seq); fewer || bitmaps.Has(tx, markKey(0, markGone, ordinal/markBlock)) {
@@ -179,8 +188,8 @@ func recountPost(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// Post returns the post at seq if the caller may read it, whether they are a member or not. If they may not,
-// the error is the same as if there were none.
+// Post returns the post at seq if the caller, who need not be a member, may read it. It returns
+// ErrPostNotFound for both missing and hidden posts.
 func Post(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
 	if e := v.Event(seq); e != nil && NewReader(v, v.Caller()).CanRead(e) {
 		return e, e.Body.(*pb.MessageSent), nil
@@ -188,11 +197,11 @@ func Post(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {
 	return nil, nil, ErrPostNotFound
 }
 
-// A Reader decides which posts of a conversation one person may read. It asks each author only once.
+// A Reader decides which of a conversation's posts one user may read. It caches each author's decision.
 type Reader struct {
 	v      entity.Viewer
 	who    entity.Caller
-	member *pb.Member // nil: they have never been one
+	member *pb.Member // nil if the user was never a member
 	shown  map[shownKey]*pb.MayReadPostResponse
 }
 
@@ -201,7 +210,7 @@ type shownKey struct {
 	kind           pb.Readers_Kind
 }
 
-// NewReader returns the Reader for a person.
+// NewReader returns a Reader for the given user.
 func NewReader(v entity.Viewer, who entity.Caller) *Reader {
 	return &Reader{v: v, who: who, member: lookupMember(v, who)}
 }
@@ -214,16 +223,17 @@ func (r *Reader) Member() *pb.Member {
 	return nil
 }
 
-// QueryCount returns how many authors have been asked so far.
+// QueryCount returns the number of author lookups so far.
 func (r *Reader) QueryCount() int { return len(r.shown) }
 
-// CanRead reports whether an event is a post that stands, and that the person may read.
+// CanRead reports whether e is an unrevoked post that the user may read.
 func (r *Reader) CanRead(e *entity.Event) bool {
 	kind, may := r.admits(e)
 	return may && (kind == 0 || r.authorAllows(e.By, kind, e.At))
 }
 
-// Filter returns those of some events that the person may read. It asks all authors at once, so a command runs only twice.
+// Filter removes the events that the user may not read, in place. It queries all authors in one batch, so
+// that a command is rerun only once.
 func (r *Reader) Filter(events []*entity.Event) []*entity.Event {
 	var asks []*pb.MayReadPostRequest
 	for _, e := range events {
@@ -235,7 +245,8 @@ func (r *Reader) Filter(events []*entity.Event) []*entity.Event {
 	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.CanRead(e) })
 }
 
-// admits is the part of CanRead that the conversation knows itself. Unless kind is 0, the author must agree, too.
+// admits performs the checks of CanRead that need only the conversation's rows. If kind is not 0, the
+// author's privacy rules must also be checked for that audience.
 func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	sent, ok := e.Body.(*pb.MessageSent)
 	if !ok || sent.Revoked || !HasPosts(r.v) || e.Seq < Of(r.v).Begins {
@@ -266,14 +277,14 @@ func (r *Reader) admits(e *entity.Event) (kind pb.Readers_Kind, may bool) {
 	return kind, may
 }
 
-// orphaned reports whether an event is a message whose author was erased. Strangers do not read it: nobody can say any more
-// whether that was a minor.
+// orphaned reports whether e is a message whose author was erased. Such messages are hidden from
+// non-members, because the author may have been a minor.
 func orphaned(e *entity.Event) bool {
 	sent, ok := e.Body.(*pb.MessageSent)
 	return ok && e.By == "" && !sent.System
 }
 
-// CanVisit reports whether the person may read public posts without being a member.
+// CanVisit reports whether the user may read public posts without being a member.
 func (r *Reader) CanVisit() bool {
 	if r.who.IsAnonymous() {
 		return HasPublicPage(r.v)
@@ -282,17 +293,18 @@ func (r *Reader) CanVisit() bool {
 	return OpenToStrangers(info) && info.DissolvedAt == 0 && !Bans.Has(r.v, pb.BanKey{User: r.who.Number})
 }
 
-// CanSeeUser reports whether no block hides the person and somebody else from each other. Only in a tribe and in comments does a
-// block do that. Moderators read posts past a block, but that gives them nothing else.
+// CanSeeUser reports whether userID is visible to the reader. In tribes and threads, a block hides two
+// users from each other. This also applies to moderators, who bypass blocks only to read posts.
 func (r *Reader) CanSeeUser(userID string) bool {
 	return !HasPerReaderVisibility(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.askAuthor(userID, pb.Readers_MEMBERS).GetYes()
 }
 
-// BudgetExhausted reports whether a list of people must end its page, because so many have been asked.
+// BudgetExhausted reports whether the reader has reached maxBlockChecksPerPage, in which case the current
+// page must end.
 func (r *Reader) BudgetExhausted() bool { return r.QueryCount() >= maxBlockChecksPerPage }
 
-// authorAllows reports whether the reader may see content that author posted at a time in Unix
-// milliseconds.
+// authorAllows reports whether the reader may see content that author published at postedAt (Unix
+// milliseconds).
 func (r *Reader) authorAllows(author string, kind pb.Readers_Kind, postedAt int64) bool {
 	reply := r.askAuthor(author, kind)
 	return reply.GetYes() && postedAt >= reply.Since
@@ -303,7 +315,7 @@ func (r *Reader) askAuthor(author string, kind pb.Readers_Kind) *pb.MayReadPostR
 	key := shownKey{author, r.who.User, kind}
 	reply, known := r.shown[key]
 	if !known {
-		reply = entity.Once(r.v, key, func() *pb.MayReadPostResponse { // A search meets the same people in hundreds of threads.
+		reply = entity.Once(r.v, key, func() *pb.MayReadPostResponse { // A search can check the same author in hundreds of threads.
 			reply, _ := entity.Ask[*pb.MayReadPostResponse](r.v, &pb.MayReadPostRequest{Author: author, Reader: r.who.User, Kind: kind})
 			return reply
 		})
@@ -315,15 +327,16 @@ func (r *Reader) askAuthor(author string, kind pb.Readers_Kind) *pb.MayReadPostR
 	return reply
 }
 
-// hides is the Hidden of a ReadScope in a tribe or on a page. A page's post for followers needs no judging for somebody who
-// follows now, because a block ends a follow. To have followed once is not enough: it may have been for fewer then.
+// hides implements ReadScope.Hidden for tribes and pages. A page's unrestricted posts need no check for
+// current followers, because blocking a user ends their follow. Former followers are checked, since the
+// post may have been restricted while they followed.
 func (r *Reader) hides(seq uint64) bool {
 	if r.isSent(seq) {
 		return false
 	}
 	e := r.v.Event(seq)
 	if !isMessage(e) {
-		return false // It may name the seq of a post, but no person and no words: see redaction.
+		return false // Other events reveal at most a post's seq; see redaction.
 	}
 	return r.hidesPost(e)
 }
@@ -334,7 +347,7 @@ func (r *Reader) hidesPost(e *entity.Event) bool {
 	return (e.By == "" || e.By != r.who.User) && !r.who.IsTenant() && !r.CanRead(e)
 }
 
-// FilterReaders returns those of some members who may read the message at seq. It asks for all of them at once.
+// FilterReaders returns the given members who may read the message at seq. It batches its queries.
 func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*pb.Member) {
 	if len(members) == 0 || !IsStubbed(v, seq) {
 		return members
@@ -358,8 +371,8 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 	return they
 }
 
-// redaction implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
-// a post do not say who has caused them.
+// redaction implements KindRules.Redaction. Posts that some members may not read are delivered as stubs.
+// In a tribe, events about a post omit the acting user.
 func redaction(tx *entity.Tx, body entity.Message) entity.Redaction {
 	if !HasPosts(tx) {
 		return entity.RedactNone
@@ -377,7 +390,7 @@ func redaction(tx *entity.Tx, body entity.Message) entity.Redaction {
 	return entity.RedactNone
 }
 
-// Likes returns how many people like a post or a comment, and whether a member does, who may be nil.
+// Likes returns the like count of a post or comment, and whether m likes it. m may be nil.
 func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool) {
 	all, _ := ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
 	i := slices.IndexFunc(all.GetEmoji(), func(r *pb.EmojiTally) bool { return r.Emoji == Like })
@@ -388,8 +401,8 @@ func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool)
 	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
 }
 
-// IsDateCancelled reports whether a date of a meetup was called off, lies after the end of its tribe, or is one that a clock which
-// was far ahead has made the server forget.
+// IsDateCancelled reports whether a meetup date will not take place: it was canceled, starts after its
+// tribe ends, or was purged early because the server's clock was far ahead.
 func IsDateCancelled(v entity.Viewer, d *pb.Meetup_Date) bool {
 	if t, _ := Tribes.Get(v); t.GetEndsAt() != 0 && d.StartsAt >= t.EndsAt {
 		return true
@@ -397,8 +410,9 @@ func IsDateCancelled(v entity.Viewer, d *pb.Meetup_Date) bool {
 	return d.Cancelled || d.Stage == pb.Meetup_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
 }
 
-// HidesViews reports whether the caller, who is a member, is left out of the counts of views. With one subscriber a count is a read
-// receipt, and a least number of subscribers would not help: an owner can add accounts of their own.
+// HidesViews reports whether the calling member is excluded from view counts. With a single subscriber, a
+// view count amounts to a read receipt. Requiring a minimum audience would not help, because an owner can
+// add their own accounts.
 func HidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
 	if marker, _ := Markers.Get(tx, pb.ReadMarkerKey{Member: me.Number}); marker.GetOff() || marker.GetDiscreet() {
 		return true, nil
@@ -408,7 +422,7 @@ func HidesViews(tx *entity.Tx, me *pb.Member) (bool, error) {
 	}
 	adder := Name(tx, me.AddedBy)
 	if adder == "" {
-		return false, nil // They were erased.
+		return false, nil // The user who added the caller was erased.
 	}
 	blocked, err := entity.Ask[*pb.HasBlockedResponse](tx, &pb.HasBlockedRequest{UserId: adder})
 	return blocked.GetYes(), err

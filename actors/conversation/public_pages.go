@@ -6,23 +6,26 @@ import (
 	"kith/actors/policy"
 )
 
-// People who are not signed in read through the same Reader as everybody else. It shows them less: only what is on the web.
+// Anonymous visitors use the same Reader as signed-in users, but it shows them only posts that were
+// published to the web.
 
 var publicPages = policy.NewBool("public_pages", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
-	About: "gives each public tribe a page at /t/ID that anybody can read without an account, and search engines, too. It has only " +
-		"posts that were made public while this was true. easemob: its clients would not tell the authors."})
+	About: "gives each public tribe a web page at /t/ID that anyone, including search engines, can read without an account. It " +
+		"shows only posts made public while this setting was on. The easemob profile disables it because its clients would " +
+		"not warn authors."})
 
-// PublicPagesEnabled reports whether the tenant gives its public tribes pages on the open web.
+// PublicPagesEnabled reports whether the tenant's public tribes have public web pages.
 func PublicPagesEnabled(v entity.Viewer) bool { return publicPages.Of(v) }
 
-// HasPublicPage reports whether this is a tribe that has a page on the open web.
+// HasPublicPage reports whether the conversation is a tribe with a public web page.
 func HasPublicPage(v entity.Viewer) bool {
 	info := Of(v)
 	return info.GetType() == pb.Conversation_TRIBE && OpenToStrangers(info) && info.DissolvedAt == 0 && info.Members > 0 && PublicPagesEnabled(v)
 }
 
-// CoverFor returns the cover of a tribe, or nil. On the web it is judged like a public post of whoever has set it.
+// CoverFor returns the tribe's cover image, or nil. Anonymous visitors see it only if they could see a
+// public post by the user who set it.
 func CoverFor(v entity.Viewer) *pb.Image {
 	t, _ := Tribes.Get(v)
 	if t.GetCover() != nil && v.Caller().IsAnonymous() {
@@ -33,7 +36,8 @@ func CoverFor(v entity.Viewer) *pb.Image {
 	return t.GetCover()
 }
 
-// IsOnPublicPage reports whether a post was meant for the open web, and its tribe is there. A forwarded one never is: its real author was not asked.
+// IsOnPublicPage reports whether a post appears on its tribe's public web page. Forwarded posts never do,
+// because the original author has not consented.
 func IsOnPublicPage(v entity.Viewer, post *entity.Event) bool {
 	row, _ := PostSettings.Get(v, pb.PostSettingsKey{Seq: post.Seq})
 	sent, _ := post.Body.(*pb.MessageSent)

@@ -10,16 +10,17 @@ import (
 	"kith/actors/pb"
 )
 
-// Pins has the pinned messages. Only the feature pins writes them.
+// Pins stores the pinned messages. Only the pins feature writes to it.
 var Pins = entity.TableBy[pb.PinnedMessageKey]()
 
-// PollEntityType is the type of the text entity that tells clients that a text is a poll. The entity covers the question.
+// PollEntityType is the text entity type that marks a message as a poll. The entity spans the question.
 const PollEntityType = "poll"
 
-// maxQuoteChars is the length of a quote: a long sentence or two.
+// maxQuoteChars limits a quote to one or two long sentences.
 const maxQuoteChars = 240
 
-// Quote returns the beginning of a message that the caller was given by MessageWithin, or nil if it has no content for them.
+// Quote returns an excerpt of a message obtained from MessageWithin, or nil if the caller cannot see its
+// content.
 func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	c := sent.Content
 	if c.GetType() == nil {
@@ -27,7 +28,7 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	}
 	fields, words := c.ProtoReflect(), PersistentText(c)
 	if IsPoll(c) {
-		words, _, _ = strings.Cut(words, "\n1. ") // Its options follow.
+		words, _, _ = strings.Cut(words, "\n1. ") // Drop the poll's options.
 	}
 	q := &pb.Quote{
 		ConversationId: v.Self().ID, Seq: e.Seq, At: v.EventTime(e).UnixMilli(), By: e.By, Forwarded: sent.Forwarded != nil, Generated: sent.Generated != nil,
@@ -40,7 +41,7 @@ func Quote(v *entity.View, e *entity.Event, sent *pb.MessageSent) *pb.Quote {
 	return q
 }
 
-// IsPoll reports whether a content is the text of a poll.
+// IsPoll reports whether c is a poll.
 func IsPoll(c *pb.Content) bool {
 	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollEntityType })
 }
@@ -53,7 +54,8 @@ func PersistentText(c *pb.Content) string {
 	return PlainText(c)
 }
 
-// excerpt shortens a text. In one line it cannot pass for the message of somebody else.
+// excerpt truncates text and collapses it to one line, so that it cannot imitate a message from another
+// user.
 func excerpt(text string) string {
 	left := maxQuoteChars
 	for i := range text {

@@ -8,9 +8,9 @@ import (
 	"kith/actors/pb"
 )
 
-// Outranks reports whether a member may use their rights on another, who may be a former one. The owner outranks admins,
-// admins outrank moderators, and moderators the other members. A moderator has a custom role that allows a moderating
-// right. Denials do not count, or somebody whom the owner has restricted could be set free by their equals.
+// Outranks reports whether me may moderate them, a current or former member. The order is owner, admin,
+// moderator, member, where a moderator has a custom role that grants a moderator right. Denials do not
+// lower a rank; otherwise a member's peers could lift a restriction that the owner imposed.
 func Outranks(v entity.Viewer, me, them *pb.Member) bool {
 	return rankLevel(Of(v), me) > rankLevel(Of(v), them)
 }
@@ -50,7 +50,7 @@ func Moderators(v entity.Viewer) iter.Seq[*pb.Member] {
 	}
 }
 
-// SignalModerators sends a signal to all who have a moderating right.
+// SignalModerators sends a signal to every moderator who has right.
 func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message) {
 	var users []uint64
 	for m := range Moderators(tx) {
@@ -63,12 +63,13 @@ func SignalModerators(tx *entity.Tx, right pb.Right_Kind, signal entity.Message)
 	}
 }
 
-// HasRole reports whether a member has a custom role, be it only its denials.
+// HasRole reports whether m has the custom role, including as a lapsed role whose denials still apply.
 func HasRole(m *pb.Member, role uint32) bool {
 	return slices.Contains(m.GetRoles(), role) || slices.Contains(m.GetLapsedRoles(), role)
 }
 
-// retainDenials keeps the denials of somebody who leaves, so that they cannot shake them off by coming back.
+// retainDenials saves a departing member's roles that deny rights, so that leaving and rejoining does not
+// remove the denials.
 func retainDenials(info *pb.Conversation, m *pb.Member) {
 	var kept []uint32
 	for _, role := range info.Roles {
@@ -79,7 +80,8 @@ func retainDenials(info *pb.Conversation, m *pb.Member) {
 	m.LapsedRoles = kept
 }
 
-// EditMember changes the custom roles, the title, the restriction or the link in the row of a current or former member.
+// EditMember applies edit to a current or former member's row. edit may change only the custom roles,
+// title, restriction and invite link.
 func EditMember(tx *entity.Tx, user string, edit func(*pb.Member)) {
 	key := memberKey(tx, user)
 	m := Members.Edit(tx, key)
@@ -87,8 +89,8 @@ func EditMember(tx *entity.Tx, user string, edit func(*pb.Member)) {
 	Members.Put(tx, key, m)
 }
 
-// NotifyRightsChanged lets the devices of a member know that their rights have changed. It is no event, because others must not
-// see it. Their marker gets a new revision, by which a sync finds the dialog.
+// NotifyRightsChanged notifies m's devices that m's rights have changed. It sends a signal, because other
+// members would see an event. It also rewrites m's read marker, so that the next sync includes the dialog.
 func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 	if isCurrent(m) {
 		key := pb.ReadMarkerKey{Member: m.Number}
@@ -97,7 +99,8 @@ func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 	}
 }
 
-// CustomRights returns the rights of a current member if their rank and the permissions do not say all, or else nil.
+// CustomRights returns a current member's effective rights, or nil if clients can derive them from the
+// member's rank and the conversation's permissions.
 func CustomRights(v entity.Viewer, m *pb.Member) *pb.MemberRights {
 	rights, restriction := RightsOf(v, m), RestrictionOf(v, m)
 	if rights == rankRights(Of(v).GetPermissions(), m.Role)|defaultRights && restriction == nil {
@@ -106,7 +109,7 @@ func CustomRights(v entity.Viewer, m *pb.Member) *pb.MemberRights {
 	return &pb.MemberRights{Rights: rights.List(), Restriction: restriction}
 }
 
-// RestrictionOf returns a copy of the restriction of a member, or nil if they have none now.
+// RestrictionOf returns a copy of m's active restriction, or nil.
 func RestrictionOf(v entity.Viewer, m *pb.Member) *pb.Restriction {
 	if restricted(v, m) == 0 {
 		return nil
@@ -114,32 +117,34 @@ func RestrictionOf(v entity.Viewer, m *pb.Member) *pb.Restriction {
 	return m.Restriction.CloneVT()
 }
 
-// RequireGrantable returns an error unless a member has all the rights that they want to give to others, or to decide about.
+// RequireGrantable returns an error unless me has all the given rights. Members can grant or deny only
+// rights that they have themselves.
 func RequireGrantable(v entity.Viewer, me *pb.Member, rights Rights) error {
 	if rights == 0 {
 		return nil
 	}
 	for _, right := range (rights &^ RightsOf(v, me)).List() {
-		return entity.Errorf(entity.Denied, "you cannot %s, so you cannot decide whether others can", describeRight(right))
+		return errRightNotGrantable.With(describeRight(right))
 	}
 	return nil
 }
 
-// RequirePermissionChange returns an error unless a member may change the permissions of the conversation to others.
+// RequirePermissionChange returns an error unless me may replace the conversation's permissions with to.
 func RequirePermissionChange(v entity.Viewer, me *pb.Member, to *pb.Permissions) error {
 	from := Of(v).GetPermissions()
 	ofAdmins := rankRights(from, pb.Role_ADMIN) ^ rankRights(to, pb.Role_ADMIN)
 	if ofAdmins != 0 && rankLevel(Of(v), me) < levelAdmin {
-		return entity.Errorf(entity.Denied, "only admins can change what admins may do")
+		return errAdminPermissionsRequireAdmin
 	}
 	return RequireGrantable(v, me, ofAdmins|(rankRights(from, pb.Role_MEMBER)^rankRights(to, pb.Role_MEMBER)))
 }
 
-// ValidRights returns the rights in a list from a client, or an error if this server does not know one.
+// ValidRights converts a client-supplied list to a set. It returns an error if the list contains an
+// unknown right.
 func ValidRights(list []pb.Right_Kind) (Rights, error) {
 	for _, right := range list {
 		if NewRights(right) == 0 {
-			return 0, entity.Errorf(entity.Invalid, "there is no right %d", right)
+			return 0, errUnknownRight.With(int32(right))
 		}
 	}
 	return NewRights(list...), nil

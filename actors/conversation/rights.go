@@ -3,58 +3,60 @@ package conversation
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// What a member may do is decided here. Their rank (member, admin or owner) and their
-// custom roles give them rights. Custom roles, restrictions and the tribe above take rights away, and a denial
-// always wins. Nothing is denied to the owner, except by the tribe above.
+// This file decides what a member may do. The rank (member, admin or owner) and custom roles grant rights.
+// Custom roles, restrictions and the parent tribe deny rights, and a denial overrides any grant. Only the
+// parent tribe can deny a right to the owner.
 
-// Rights is a set of rights. Rows and replies have lists instead, which people can read.
+// Rights is a bit set of rights. Rows and responses use lists instead, for readability.
 type Rights uint64
 
 const (
-	// defaultRights has the rights that every member has, unless they are taken away.
+	// defaultRights are the rights that every member has unless they are withheld or denied.
 	defaultRights Rights = 1<<pb.Right_SEND_IMAGES | 1<<pb.Right_SEND_VIDEOS | 1<<pb.Right_SEND_VOICE | 1<<pb.Right_SEND_FILES |
 		1<<pb.Right_SEND_POLLS | 1<<pb.Right_SEND_LINKS | 1<<pb.Right_REACT | 1<<pb.Right_COMMENT | 1<<pb.Right_ORGANISE | 1<<pb.Right_ADD_TO_ALBUMS
-	// ModeratorRights has the rights over other members and over the conversation. Admins have them by their rank.
+	// ModeratorRights are the rights to manage other members and the conversation. The admin rank grants
+	// all of them.
 	ModeratorRights Rights = 1<<pb.Right_APPROVE | 1<<pb.Right_DELETE_MESSAGES | 1<<pb.Right_RESTRICT | 1<<pb.Right_BAN |
 		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
 )
 
-// lastRight is the highest number of a right.
 const lastRight = pb.Right_ADD_TO_ALBUMS
 
-// describeRight completes the sentence "you cannot …".
-func describeRight(right pb.Right_Kind) string {
-	return [lastRight + 1]string{
+// describeRight returns right as an error parameter whose text completes "you cannot …".
+func describeRight(right pb.Right_Kind) entity.Label {
+	text := [lastRight + 1]string{
 		pb.Right_SEND:            "send messages here",
-		pb.Right_SEND_IMAGES:     "send pictures here",
-		pb.Right_SEND_VIDEOS:     "send films here",
+		pb.Right_SEND_IMAGES:     "send photos here",
+		pb.Right_SEND_VIDEOS:     "send videos here",
 		pb.Right_SEND_VOICE:      "send voice messages here",
 		pb.Right_SEND_FILES:      "send files here",
 		pb.Right_SEND_POLLS:      "create polls here",
 		pb.Right_SEND_LINKS:      "send links here",
 		pb.Right_REACT:           "react to messages here",
-		pb.Right_COMMENT:         "write comments here",
-		pb.Right_INVITE:          "invite people",
+		pb.Right_COMMENT:         "comment here",
+		pb.Right_INVITE:          "invite users",
 		pb.Right_PIN:             "pin messages",
 		pb.Right_CHANGE_INFO:     "change the name and the announcement",
-		pb.Right_APPROVE:         "decide who may join",
-		pb.Right_DELETE_MESSAGES: "delete the messages of others",
-		pb.Right_RESTRICT:        "restrict people",
-		pb.Right_BAN:             "remove people",
-		pb.Right_SEE_LOG:         "see the admin log",
+		pb.Right_APPROVE:         "approve join requests",
+		pb.Right_DELETE_MESSAGES: "delete other members' messages",
+		pb.Right_RESTRICT:        "restrict members",
+		pb.Right_BAN:             "remove members",
+		pb.Right_SEE_LOG:         "view the admin log",
 		pb.Right_CHANGE_SETTINGS: "change the settings",
 		pb.Right_MANAGE_ROLES:    "manage roles",
-		pb.Right_ORGANISE:        "announce meetups here",
+		pb.Right_ORGANISE:        "create events here",
 		pb.Right_ADD_TO_ALBUMS:   "add to albums here",
 	}[right]
+	return entity.Label{Value: right, Text: text}
 }
 
-// NewRights returns the rights in a list. It ignores those that this server does not know.
+// NewRights returns the set of the listed rights, ignoring unknown values.
 func NewRights(list ...pb.Right_Kind) (set Rights) {
 	for _, right := range list {
 		if right > 0 && right <= lastRight {
@@ -67,7 +69,7 @@ func NewRights(list ...pb.Right_Kind) (set Rights) {
 // Has reports whether a right is in the set.
 func (r Rights) Has(right pb.Right_Kind) bool { return r&(1<<right) != 0 }
 
-// List returns the rights in the order of their numbers.
+// List returns the rights in numeric order.
 func (r Rights) List() (list []pb.Right_Kind) {
 	for right := range lastRight + 1 {
 		if r.Has(right) {
@@ -77,7 +79,7 @@ func (r Rights) List() (list []pb.Right_Kind) {
 	return list
 }
 
-// Can reports whether a member has a right now. Under a tribe it asks the tribe.
+// Can reports whether m currently has right. In a thread or a tribe's group, it queries the parent.
 func Can(v entity.Viewer, m *pb.Member, right pb.Right_Kind) bool { return RightsOf(v, m).Has(right) }
 
 // Require returns the caller's member row, or an error if they are not a member or lack a right.
@@ -92,31 +94,32 @@ func Require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	return me, RequireRight(v, me, right)
 }
 
-// RequireRight returns an error that says why a member lacks a right, if they do.
+// RequireRight returns nil if m has right, and otherwise an error that explains why not.
 func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	if Can(v, m, right) {
 		return nil
 	}
 	switch info := Of(v); {
 	case IsThread(v) && right == pb.Right_SEND:
-		return cmp.Or(RequireCommenter(ParentPostAccess(v, m.UserId)), ErrPostNotFound)
+		return cmp.Or[error](RequireCommenter(ParentPostAccess(v, m.UserId)), ErrPostNotFound)
 	case IsThread(v):
-		return entity.Errorf(entity.Denied, "you cannot %s", describeRight(right))
+		return errRightRequired.With(describeRight(right))
 	case info.GetFrozen():
-		return entity.Errorf(entity.Denied, "this tribe was dissolved: you can still read, but you cannot %s", describeRight(right))
+		return errTribeReadOnly.With(describeRight(right))
 	case restricted(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "a moderator has restricted you: you cannot %s", describeRight(right))
+		return errMemberRestricted.With(describeRight(right))
 	case Denied(v, m).Has(right):
-		return entity.Errorf(entity.Denied, "your role does not let you %s", describeRight(right))
+		return errRightDeniedByRole.With(describeRight(right))
 	case granted(info, m).Has(right):
-		return entity.Errorf(entity.Denied, "the tribe does not let you %s", describeRight(right))
+		return errRightDeniedByTribe.With(describeRight(right))
 	case !rankRights(info.GetPermissions(), pb.Role_ADMIN).Has(right):
-		return entity.Errorf(entity.Denied, "only the owner can %s", describeRight(right))
+		return errRightRequiresOwner.With(describeRight(right))
 	}
-	return entity.Errorf(entity.Denied, "only admins can %s", describeRight(right))
+	return errRightRequiresAdmin.With(describeRight(right))
 }
 
-// RequireNotDenied returns an error if a right was taken from a member. It accepts those whom nobody has given it.
+// RequireNotDenied returns an error if right is explicitly denied to m. Unlike RequireRight, it accepts a
+// member who was merely never granted the right.
 func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 	if Denied(v, m).Has(right) || Of(v).GetParentId() != 0 && m.UserId != "" && deniedByTribe(v, m).Has(right) {
 		return RequireRight(v, m, right)
@@ -124,15 +127,16 @@ func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error 
 	return nil
 }
 
-// RequireOwner returns an error unless a member is the owner. act completes the sentence "only the owner can …".
+// RequireOwner returns an error unless m is the owner. act completes the message "only the owner can …".
 func RequireOwner(m *pb.Member, act string) error {
 	if m.Role != pb.Role_OWNER {
-		return entity.Errorf(entity.Denied, "only the owner can %s", act)
+		return errNotConversationOwner.With(entity.Label{Value: strings.ReplaceAll(act, " ", "_"), Text: act})
 	}
 	return nil
 }
 
-// RightsOf returns all that a member may do now. A former member may do nothing. In a thread, the tribe or the page decides.
+// RightsOf returns m's effective rights. Former members have none. In a thread, the rights come from the
+// parent tribe or page.
 func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	info := Of(v)
 	switch {
@@ -151,7 +155,7 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	return rights
 }
 
-// LocalRights is RightsOf without what a tribe above takes away. It asks nobody.
+// LocalRights is like RightsOf, but ignores the parent tribe and so queries no other entity.
 func LocalRights(v entity.Viewer, m *pb.Member) Rights {
 	if !isCurrent(m) {
 		return 0
@@ -159,17 +163,19 @@ func LocalRights(v entity.Viewer, m *pb.Member) Rights {
 	return granted(Of(v), m) &^ Denied(v, m)
 }
 
-// Denied returns the rights that were taken from a member here. They also lack these in everything under a tribe.
+// Denied returns the rights that this conversation denies to m. A tribe's denials also apply in its groups
+// and threads.
 func Denied(v entity.Viewer, m *pb.Member) Rights { return denied(v, Of(v), m) }
 
-// DeniedInGroups returns what a member of a tribe lacks in its groups: also what it withholds from all members. Who may post says nothing of who may chat.
+// DeniedInGroups returns the rights that a tribe member lacks in the tribe's groups: the member's denials
+// plus the rights that the tribe withholds. Limiting who may post in the tribe does not affect its groups.
 func DeniedInGroups(v entity.Viewer, m *pb.Member) Rights {
 	return Denied(v, m) | defaultRights&^granted(Of(v), m)
 }
 
 func granted(info *pb.Conversation, m *pb.Member) Rights {
 	rights := rankRights(info.GetPermissions(), m.GetRole())
-	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // What a subscriber did would show them.
+	if len(m.GetRoles()) == 0 || m.Role < pb.Role_ADMIN && hidesMembers(info) { // Using a custom role would reveal a subscriber's identity.
 		return rights
 	}
 	for _, role := range info.Roles {
@@ -223,12 +229,13 @@ func restricted(v entity.Viewer, m *pb.Member) Rights {
 	return NewRights(r.Denies...)
 }
 
-// ModeratesParentTribe reports whether this is a group of a tribe, and somebody moderates that tribe.
+// ModeratesParentTribe reports whether this group belongs to a tribe that user moderates.
 func ModeratesParentTribe(v entity.Viewer, user string) bool {
 	return Of(v).GetParentId() != 0 && ParentTribeStatus(v, user).GetModerates()
 }
 
-// deniedByTribe returns what the tribe takes from a member of one of its groups. Without an answer it is everything.
+// deniedByTribe returns the rights that the parent tribe denies to m. It returns all rights if m is not in
+// the tribe or the query fails.
 func deniedByTribe(v entity.Viewer, m *pb.Member) Rights {
 	if above := ParentTribeStatus(v, m.UserId); above.GetRole() != pb.Role_ROLE_UNSPECIFIED {
 		return NewRights(above.Denied...)
@@ -236,7 +243,7 @@ func deniedByTribe(v entity.Viewer, m *pb.Member) Rights {
 	return ^Rights(0)
 }
 
-// ParentTribeStatus asks the tribe of a group what somebody is there. Without an answer it is nil.
+// ParentTribeStatus returns user's status in the group's parent tribe, or nil if the query fails.
 func ParentTribeStatus(v entity.Viewer, user string) *pb.TribeMemberStatusResponse {
 	above, _ := entity.Ask[*pb.TribeMemberStatusResponse](v, &pb.TribeMemberStatusRequest{ConversationId: Of(v).ParentId, UserId: user})
 	return above

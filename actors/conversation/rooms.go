@@ -8,19 +8,20 @@ import (
 	"kith/actors/policy"
 )
 
-// A room has no members and no log. So everything that needs a member refuses there, and stores nothing.
+// A room has no members and no log, so methods that require membership fail there without storing
+// anything.
 
-// The tables that decide who may enter a room. The feature rooms writes them.
+// Tables that control access to a room, written by the rooms feature.
 var (
 	Rooms        = entity.OneRow[pb.Room]()
 	RoomStatuses = entity.TableBy[pb.RoomStatusKey]()
 )
 
-// MaxRoomCapacity is the size of a room, unless its admins choose less.
+// MaxRoomCapacity is the default and maximum capacity of a room.
 var MaxRoomCapacity = policy.NewInt("max_room_seats", 10_000, policy.Setting[int]{Unit: "people", Min: 2, Max: 100_000,
-	About: "bounds the people who are in a room at once, without its admins. 10,000: as in Easemob."})
+	About: "limits the number of users in a room at once, not counting admins. The default matches Easemob."})
 
-// RoomCapacity returns how many people may be in a room at once.
+// RoomCapacity returns how many users may be in room at once.
 func RoomCapacity(v entity.Viewer, room *pb.Room) int {
 	if room.Seats == 0 {
 		return MaxRoomCapacity.Of(v)
@@ -28,7 +29,7 @@ func RoomCapacity(v entity.Viewer, room *pb.Room) int {
 	return min(int(room.Seats), MaxRoomCapacity.Of(v))
 }
 
-// RoomStatusOf returns the row of a user in a room, or nil. It may be that of a mute which is over.
+// RoomStatusOf returns user's status row in the room, or nil. The row may describe an expired mute.
 func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	if s, ok := RoomStatuses.Get(v, pb.RoomStatusKey(memberKey(v, user))); ok && s.UserId == user {
 		return s
@@ -36,7 +37,8 @@ func RoomStatusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	return nil
 }
 
-// RequireNotBannedFromRoom returns an error if there is no room, or somebody is banned from it.
+// RequireNotBannedFromRoom returns the room and user's status, or an error if the room does not exist or
+// user is banned.
 func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomStatus, error) {
 	room, ok := Rooms.Get(v)
 	if !ok {
@@ -44,16 +46,13 @@ func RequireNotBannedFromRoom(v entity.Viewer, user string) (*pb.Room, *pb.RoomS
 	}
 	standing := RoomStatusOf(v, user)
 	if standing.GetKind() == pb.RoomStatus_BANNED {
-		return nil, nil, errBannedFromRoom()
+		return nil, nil, errBannedFromRoom
 	}
 	return room, standing, nil
 }
 
-func errBannedFromRoom() error {
-	return entity.Errorf(entity.Denied, "an admin has removed you from this room")
-}
-
-// RequireRoomAccess returns how somebody may enter a room, or an error that says why they may not. It asks them, and the owner.
+// RequireRoomAccess returns the capacity and block list that apply to user in the room, or an error if
+// user may not enter. It queries both the user and the room's owner.
 func RequireRoomAccess(v entity.Viewer, user string) (*entity.RoomAccess, error) {
 	room, standing, err := RequireNotBannedFromRoom(v, user)
 	if err != nil {
@@ -62,7 +61,7 @@ func RequireRoomAccess(v entity.Viewer, user string) (*entity.RoomAccess, error)
 	if err := RequireNotBlockedByOwner(v, user); err != nil {
 		return nil, err
 	}
-	moderating := &entity.RoomAccess{Capacity: math.MaxInt} // Neither a crowd nor a block keeps them from it.
+	moderating := &entity.RoomAccess{Capacity: math.MaxInt} // Moderators bypass the capacity limit and blocks.
 	if user == room.OwnerId {
 		return moderating, nil
 	}
@@ -71,15 +70,15 @@ func RequireRoomAccess(v entity.Viewer, user string) (*entity.RoomAccess, error)
 	case err != nil:
 		return nil, err
 	case said.TooYoung:
-		return nil, entity.Errorf(entity.Denied, "until you are 18, you can enter only the rooms of your friends, contacts and guardian")
-	case standing.GetKind() == pb.RoomStatus_ADMIN && !said.Minor: // They have accepted that. A minor is spared it.
+		return nil, errRoomRestrictedForMinors
+	case standing.GetKind() == pb.RoomStatus_ADMIN && !said.Minor: // Admins agreed to see all messages, but a minor's blocks still apply.
 		return moderating, nil
 	}
 	return &entity.RoomAccess{Capacity: RoomCapacity(v, room), Blocked: said.Blocked}, nil
 }
 
-// RequireNotBlockedByOwner returns an error if the owner of a room has blocked somebody, or is a minor to whom they may not write.
-// To them it looks like a ban.
+// RequireNotBlockedByOwner returns an error if the room's owner has blocked user, or is a minor whom user
+// may not message. The error is indistinguishable from a ban.
 func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	room, _ := Rooms.Get(v)
 	if user == room.OwnerId {
@@ -87,7 +86,7 @@ func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	}
 	owner, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: room.OwnerId, Towards: user})
 	if owner.GetBlocks() || owner.GetMinor() && !owner.Knows {
-		return errBannedFromRoom()
+		return errBannedFromRoom
 	}
 	return err
 }

@@ -11,7 +11,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Noun returns the word for a conversation in error messages.
+// Noun returns the English name of the conversation's type, for error messages.
 func Noun(info *pb.Conversation) string {
 	switch info.GetType() {
 	case pb.Conversation_CHANNEL:
@@ -24,7 +24,7 @@ func Noun(info *pb.Conversation) string {
 	return "group"
 }
 
-// IsManaged reports whether a conversation has admins, who decide about its members: see the service Groups.
+// IsManaged reports whether the conversation has admins who manage its members through the Groups service.
 func IsManaged(info *pb.Conversation) bool {
 	is := info.GetType()
 	return is == pb.Conversation_GROUP || is == pb.Conversation_CHANNEL || is == pb.Conversation_TRIBE
@@ -49,28 +49,27 @@ func MergePermissions(p, change *pb.Permissions) {
 
 // Validate checks the settings of a group or a channel.
 func Validate(p *policy.Policy, info *pb.Conversation) error {
-	noun := Noun(info)
 	switch {
 	case info.Name == "":
-		return entity.Errorf(entity.Invalid, "a %s needs a name", noun)
+		return errChatNameRequired
 	case utf8.RuneCountInString(info.Name) > maxNameChars.Of(p):
-		return entity.Errorf(entity.TooLarge, "the name of a %s has at most %d characters", noun, maxNameChars.Of(p))
+		return errChatNameTooLong.With(maxNameChars.Of(p))
 	case utf8.RuneCountInString(info.Announcement) > maxAnnouncementChars.Of(p):
-		return entity.Errorf(entity.TooLarge, "an announcement has at most %d characters", maxAnnouncementChars.Of(p))
+		return errAnnouncementTooLong.With(maxAnnouncementChars.Of(p))
 	case strings.ContainsFunc(info.Name, unicode.IsControl):
-		return entity.Errorf(entity.Invalid, "the name of a %s must not contain control characters", noun)
+		return entity.ErrFieldInvalid.With("name", "must not contain control characters")
 	case hasControl(info.Announcement, '\n'):
-		return entity.Errorf(entity.Invalid, "an announcement must not contain control characters except newlines")
+		return entity.ErrFieldInvalid.With("announcement", "must not contain control characters except newlines")
 	case pb.JoinRule_name[int32(info.JoinRule)] == "":
-		return entity.Errorf(entity.Invalid, "there is no join rule %d", info.JoinRule)
+		return entity.ErrFieldInvalid.With("join_rule", "must be INVITED, OPEN or BY_REQUEST")
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:
-		return entity.Errorf(entity.Invalid, "only admins may post in a channel")
+		return entity.ErrFieldInvalid.With("permissions.send", "must be ADMIN or OWNER in a channel")
 	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return NewRights(r)&defaultRights == 0 }):
-		return entity.Errorf(entity.Invalid, "only the rights from SEND_IMAGES to COMMENT, ORGANISE and ADD_TO_ALBUMS can be withheld")
+		return entity.ErrFieldInvalid.With("permissions.withheld", "can contain only SEND_IMAGES through COMMENT, ORGANISE and ADD_TO_ALBUMS")
 	}
 	for _, r := range []pb.Role{info.Permissions.Send, info.Permissions.Invite, info.Permissions.ChangeInfo, info.Permissions.Pin} {
 		if pb.Role_name[int32(r)] == "" {
-			return entity.Errorf(entity.Invalid, "there is no role %d", r)
+			return entity.ErrFieldInvalid.With("permissions", "must use the roles MEMBER, ADMIN or OWNER")
 		}
 	}
 	return nil

@@ -5,20 +5,19 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"kith/actors/entity"
 )
 
-// Tribes and pages have tags, by which strangers find them.
+// Tags help users discover tribes and pages.
 
 const (
-	// MaxTags is as many tags as fit on a card.
+	// MaxTags limits the tags of a tribe or page to the number that fits on a card.
 	MaxTags = 10
-	// maxTagChars is a few words.
+	// maxTagChars limits a tag to a few words.
 	maxTagChars = 30
 )
 
-// NormalizeTags returns tags in lower case, each once. If there are too many, it stops after one more than is allowed.
+// NormalizeTags lowercases tags, collapses whitespace and removes duplicates. It returns at most MaxTags+1
+// tags, so that callers can detect an excess.
 func NormalizeTags(given []string) (tags []string) {
 	for _, tag := range given {
 		if tag = strings.ToLower(strings.Join(strings.Fields(tag), " ")); !slices.Contains(tags, tag) && len(tags) <= MaxTags {
@@ -28,12 +27,12 @@ func NormalizeTags(given []string) (tags []string) {
 	return tags
 }
 
-// ValidateTags checks each of some tags, but not their number.
+// ValidateTags checks the length and characters of each tag. It does not check the number of tags.
 func ValidateTags(tags []string) error {
 	odd := func(r rune) bool { return !unicode.In(r, unicode.L, unicode.M, unicode.N) && r != '-' && r != ' ' }
 	for _, tag := range tags {
 		if tag == "" || utf8.RuneCountInString(tag) > maxTagChars || strings.ContainsFunc(tag, odd) {
-			return entity.Errorf(entity.Invalid, "a tag has 1 to %d letters, digits, hyphens or spaces", maxTagChars)
+			return errInvalidTag.With(maxTagChars)
 		}
 	}
 	return nil

@@ -5,19 +5,22 @@ import (
 	"kith/actors/pb"
 )
 
-// A thread has the comments on a post. It has no members of its own, but asks the tribe or the page above at each use,
-// so a ban holds in all threads at once, without a row in any of them. Whoever writes or likes gets a number and the row
-// of a former member, which ends with their last comment: that much stays theirs, to delete and to export.
+// A thread holds the comments on a post. It has no members of its own. Instead it queries the parent tribe
+// or page on every call, so a ban takes effect in all threads at once. A user who comments or likes is
+// stored as a former member whose readable range ends at their last comment, so they can always delete and
+// export their own comments.
 //
-// RequireMember refuses everybody here. So a feature works in threads only if it asks for a right, or only reads.
+// RequireMember always fails in a thread. A feature works in threads only if it uses Require or
+// RequireReader.
 
-// Comments has the place of each comment in its thread. Only the feature comments writes it.
+// Comments stores each comment's position in its thread. Only the comments feature writes to it.
 var Comments = entity.TableBy[pb.CommentKey]()
 
 // IsThread reports whether the conversation is a thread.
 func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
 
-// ParentPostAccess returns what the tribe or page says about somebody and the post of this thread. Without an answer they may do nothing.
+// ParentPostAccess queries the parent tribe or page for userID's access to this thread's post. If the
+// query fails, it returns nil, which grants nothing.
 func ParentPostAccess(v entity.Viewer, userID string) *pb.PostAccessResponse {
 	info := Of(v)
 	if info.GetDissolvedAt() != 0 {
@@ -27,25 +30,26 @@ func ParentPostAccess(v entity.Viewer, userID string) *pb.PostAccessResponse {
 	return said
 }
 
-// RequireCommenter returns an error that says why somebody cannot comment on a post, if they cannot.
+// RequireCommenter returns nil if the given access allows commenting, and otherwise an error that explains
+// why not.
 func RequireCommenter(above *pb.PostAccessResponse) error {
 	switch {
 	case !above.GetReads():
 		return ErrPostNotFound
 	case above.Closed:
-		return entity.Errorf(entity.Denied, "the comments on this post are closed")
+		return errCommentsClosed
 	case !above.Member && above.Page:
-		return entity.Errorf(entity.Denied, "follow this person to comment on their posts")
+		return errCommentRequiresFollow
 	case !above.Member:
-		return entity.Errorf(entity.Denied, "join the tribe to write comments")
-	case above.Refusal != "":
-		return entity.Errorf(entity.Denied, "%s", above.Refusal)
+		return errCommentRequiresMembership
+	case above.CommentError != nil:
+		return entity.ErrorFromProto(above.CommentError)
 	}
 	return nil
 }
 
-// participant is person, except that whoever may read the post of a thread counts as its member. Their number may be 0.
-// That takes an account: comments are not on the open web.
+// participant is like lookupMember, but in a thread it treats every signed-in user who can read the post
+// as a member, whose number may be 0. Anonymous visitors cannot see comments.
 func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 	m := lookupMember(v, c)
 	if isCurrent(m) || !IsThread(v) || c.IsAnonymous() || !ParentPostAccess(v, c.User).GetReads() {
@@ -54,7 +58,8 @@ func participant(v entity.Viewer, c entity.Caller) *pb.Member {
 	return &pb.Member{Number: m.GetNumber(), UserId: c.User, Role: pb.Role_MEMBER, Readable: entity.FullScope.Intervals}
 }
 
-// requireInThread is Require for a thread. In a command it gives the caller a number.
+// requireInThread implements Require for threads. In a command, it assigns the caller a member number if
+// needed.
 func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me := participant(v, v.Caller())
 	if !isCurrent(me) {
@@ -78,7 +83,8 @@ func requireInThread(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	return me, nil
 }
 
-// RecordComment extends what stays the caller's own to the end of the log.
+// RecordComment extends the caller's readable range to the end of the log, so that it covers their new
+// comment.
 func RecordComment(tx *entity.Tx) {
 	key := memberKey(tx, tx.Caller().User)
 	if m := Members.Edit(tx, key); m.Number != 0 {
@@ -87,7 +93,8 @@ func RecordComment(tx *entity.Tx) {
 	}
 }
 
-// threadScope returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
+// threadScope returns a scope with all comments except those by users hidden from the viewer. A viewer who
+// cannot read the post sees only their own comments.
 func threadScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if viewer.IsTenant() {
 		return entity.ReadScope{Intervals: tenantMember(v).GetReadable(), SignalsOnly: true}
@@ -117,8 +124,8 @@ func (r *Reader) hidesComment(e *entity.Event, above *pb.PostAccessResponse) boo
 	return !r.authorAllows(e.By, pb.Readers_PUBLIC, e.At)
 }
 
-// CommentReaders returns as whom members read the comments on a post. No moderator reads those on a post for fewer, so there
-// a minor sees only what friends have written.
+// CommentReaders returns the audience kind used to check members' access to a post's comments. Comments on
+// a restricted post are unmoderated, so minors see only those from friends.
 func CommentReaders(above *pb.PostAccessResponse) pb.Readers_Kind {
 	if above.GetRestricted() {
 		return pb.Readers_CHOSEN
@@ -126,8 +133,9 @@ func CommentReaders(above *pb.PostAccessResponse) pb.Readers_Kind {
 	return pb.Readers_MEMBERS
 }
 
-// forEarlierReaders reports whether a comment was allowed before its post got more readers. A post with comments gets none, but the
-// two may have crossed: each asks the other's entity. Nor do the new readers learn who has written one that was deleted before.
+// forEarlierReaders reports whether a comment was accepted before its post's audience was widened. A post
+// with comments cannot be widened, but the two commands run on different entities and can race. The check
+// also hides the authors of previously deleted comments from the new readers.
 func forEarlierReaders(v entity.Viewer, e *entity.Event, above *pb.PostAccessResponse) bool {
 	if above.Widened == 0 || !isMessage(e) {
 		return false

@@ -7,20 +7,20 @@ import (
 	"kith/actors/policy"
 )
 
-// The unread messages of a member are those after the last one that they have read or
-// written, or after they joined; without those that were revoked, have expired, or that
-// they deleted for themselves. Their number is a difference of ordinals, minus a few marks,
-// so that a message needs no row for each member.
+// A message is unread if it follows the member's join and the last message that they read or sent, and has
+// not been revoked, expired or deleted by the member. The unread count is a difference of ordinals minus
+// the deleted messages in a bitmap, so sending a message writes no per-member rows.
 
-// Markers has how far each member has read.
+// Markers stores each member's read marker.
 var Markers = entity.TableBy[pb.ReadMarkerKey]()
 
-// Mentions lists the members whom each message mentions. The feature receipts writes it.
+// Mentions stores the members that each message mentions. The receipts feature writes to it.
 var Mentions = entity.TableBy[pb.MentionsKey]()
 
-// MaxMentionNotices bounds the notifications for one message.
+// MaxMentionNotices limits the mention notifications for one message.
 var MaxMentionNotices = policy.NewInt("max_mention_notices", 5, policy.Setting[int]{Unit: "people", Min: 0, Max: 100,
-	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
+	About: "limits how many mentioned users receive a Mentioned event for one message in a large conversation. The default " +
+		"matches Telegram."})
 
 var (
 	bitmaps        = entity.TableBy[pb.MessageBitmapKey]()
@@ -29,20 +29,19 @@ var (
 )
 
 const (
-	// MaxUnread stands for this number or more: no client shows five digits.
+	// MaxUnread caps unread counts, since no client displays five digits.
 	MaxUnread = 9_999
 
-	// OwnMessageLookahead is how many messages after a marker are searched for one by the member.
-	// Writing implies having read everything before, but the marker is only moved if it is
-	// this far behind, or if the member has not written for as long. So writing rarely needs
-	// another row.
+	// OwnMessageLookahead is how many messages past a read marker are searched for the member's own.
+	// Sending a message implies having read all earlier ones. To save a write on most sends, the marker is
+	// moved only if it, or the member's previous message, is at least this far behind.
 	OwnMessageLookahead = 64
 
-	// markBlock is the number of messages that one row of marks covers, in up to 128 bytes.
+	// markBlock is the number of messages per bitmap row, which takes up to 128 bytes.
 	markBlock = 1024
 )
 
-// A mark is a property of messages in the table marked.
+// A mark identifies a set of messages in the bitmaps table.
 type mark uint32
 
 // These numbers are stored in keys and must not change.
@@ -82,16 +81,15 @@ func ReadPosition(v *entity.View, m *pb.Member) Position {
 	return from
 }
 
-// isLurker reports whether a member has written nothing yet, or nothing for long. Then their
-// next message moves the marker, so there is none by them after it, and ReadPosition does not have
-// to search. In most conversations most members only read.
+// isLurker reports whether m has sent no message recently. A lurker's next message always moves the
+// marker, so ReadPosition can skip searching past it. Most members of most conversations are lurkers.
 func isLurker(v entity.Viewer, m *pb.Member) bool {
 	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	return row.GetWrote() == 0 || row.Ordinal >= row.Wrote+OwnMessageLookahead
 }
 
-// readFrom returns how far a member has read, without considering what they have written
-// since. Expired messages, and those from before they joined, count as read.
+// readFrom returns m's read position, ignoring messages that m sent after the marker. Expired messages and
+// messages from before m joined count as read.
 func readFrom(v *entity.View, m *pb.Member) Position {
 	row, _ := Markers.Get(v, pb.ReadMarkerKey{Member: m.Number})
 	gone, _ := lastExpired.Get(v)
@@ -99,8 +97,8 @@ func readFrom(v *entity.View, m *pb.Member) Position {
 	return later(at, Position{gone.GetSeq(), gone.GetOrdinal()})
 }
 
-// RecordOwnMessage is called when a member has written the last message of the log. It moves their
-// marker if ReadPosition would not find the message.
+// RecordOwnMessage records that m sent the latest message. It advances m's marker only if ReadPosition
+// would not find the message.
 func RecordOwnMessage(tx *entity.Tx, m *pb.Member) {
 	head := tx.Head()
 	if !signs(tx, m) || isLurker(tx, m) || head.Ordinal >= readFrom(&tx.View, m).Ordinal+OwnMessageLookahead {
@@ -108,15 +106,14 @@ func RecordOwnMessage(tx *entity.Tx, m *pb.Member) {
 	}
 }
 
-// advanceToOwn moves the marker of a member to a message that they have written.
+// advanceToOwn moves m's marker to one of m's own messages.
 func advanceToOwn(tx *entity.Tx, m *pb.Member, own Position) {
 	row := Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number})
 	row.Wrote = own.Ordinal
 	advance(tx, m, row, own)
 }
 
-// AdvanceMarker moves the marker of a member forward. Marks before it are no longer needed, and
-// are deleted in whole blocks.
+// AdvanceMarker moves m's read marker forward and deletes m's bitmap blocks that are now fully read.
 func AdvanceMarker(tx *entity.Tx, m *pb.Member, to Position) {
 	advance(tx, m, Markers.Edit(tx, pb.ReadMarkerKey{Member: m.Number}), to)
 }
@@ -151,12 +148,12 @@ func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint3
 	return uint32(min(count, MaxUnread)), uint32(min(mentioned.count(after, head, gone), MaxUnread))
 }
 
-// SetMentioned sets or clears the mark that a message mentions a member.
+// SetMentioned records whether the message with the given ordinal mentions a member.
 func SetMentioned(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 	setMark(tx, member, markMentioned, ordinal, on)
 }
 
-// MarkRevoked marks a message as gone for everybody.
+// MarkRevoked excludes a revoked message from all unread counts.
 func MarkRevoked(tx *entity.Tx, seq uint64) {
 	if e := tx.Event(seq); e != nil && !tx.Mutant(mutant.DriftingUnread) {
 		setMark(tx, 0, markGone, e.Ordinal(), true)
@@ -167,7 +164,6 @@ func markKey(member uint32, what mark, block uint64) pb.MessageBitmapKey {
 	return pb.MessageBitmapKey{Member: member, Mark: uint32(what), Block: block}
 }
 
-// setMark sets or clears a mark of one message.
 func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 	key := markKey(member, what, ordinal/markBlock)
 	row := bitmaps.Edit(tx, key)
@@ -190,11 +186,11 @@ func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
 	bitmaps.Put(tx, key, row)
 }
 
-// marks is a set of ordinals, by block.
+// marks is a bitmap of message ordinals, keyed by block.
 type marks map[uint64]*[markBlock / 8]byte
 
-// readMarks adds the marks of a member, or of everybody, in the blocks of (after, through]
-// to gone and mentioned. It uses one scan for both, because most members have no marks.
+// readMarks loads a member's bitmap blocks that overlap (after, through] into gone and mentioned. Member 0
+// selects the shared bitmaps. A single scan covers both sets, because most members have no rows.
 func readMarks(v *entity.View, member uint32, after, through uint64, gone, mentioned marks) {
 	first, last := (after+1)/markBlock, through/markBlock
 	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MessageBitmapKey{Member: member + 1}) {

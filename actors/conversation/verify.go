@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// Check verifies the rows of a conversation: its members, by user and by number, who is a
-// current member or an admin, and what members have deleted for themselves.
+// Check verifies that a conversation's member rows, their indexes and the hidden-message counts are
+// consistent. It calls report for each problem.
 func Check(v *entity.View, report func(sentence string)) {
 	c := verifier{View: v, say: report, info: Of(v), numbers: map[uint32]string{}}
 	c.members()
@@ -25,7 +25,7 @@ type verifier struct {
 	say func(sentence string)
 
 	info    *pb.Conversation
-	numbers map[uint32]string // the user ids of members, present or past, by number
+	numbers map[uint32]string // user IDs of current and former members, by member number
 	present uint32
 }
 
@@ -36,17 +36,17 @@ func (c *verifier) members() {
 	head := c.Head().Seq
 	for key, m := range Members.Scan(c, nil) {
 		if m.UserId != "" && key.User != entity.UserNumber(c.Self().Tenant, m.UserId) {
-			c.report("member %d is under the number %d, which is another user's", m.Number, key.User)
+			c.report("member %d is stored under the wrong user number %d", m.Number, key.User)
 		}
 		if other, taken := c.numbers[m.Number]; taken {
-			c.report("members %q and %q have the number %d", other, m.UserId, m.Number)
+			c.report("members %q and %q share member number %d", other, m.UserId, m.Number)
 		}
 		c.numbers[m.Number] = m.UserId
 		if m.Number == 0 || m.Number >= c.info.GetNextNumber() {
-			c.report("member %d is beyond the next number, which is %d", m.Number, c.info.GetNextNumber())
+			c.report("member %d is out of range (next number is %d)", m.Number, c.info.GetNextNumber())
 		}
 		if name, ok := Numbers.Get(c, pb.MemberNumberKey{Member: m.Number}); !ok || name.UserNumber != key.User || name.UserId != m.UserId {
-			c.report("member %d is not found by their number", m.Number)
+			c.report("member %d is missing or wrong in the member number index", m.Number)
 		}
 		c.readable(m, head)
 		if isCurrent(m) {
@@ -57,45 +57,44 @@ func (c *verifier) members() {
 			last = m.Readable[n-1]
 		}
 		if here, ok := CurrentMembers.Get(c, pb.CurrentMemberKey(key)); ok != isCurrent(m) || ok && here.From != last.From {
-			c.report("member %d is present in one table and not, or otherwise, in another", m.Number)
+			c.report("member %d does not match the current member index", m.Number)
 		}
 		if Admins.Has(c, pb.StaffKey(key)) != (m.Role >= pb.Role_ADMIN) {
-			c.report("member %d is an admin in one table and not in another", m.Number)
+			c.report("member %d does not match the admin index", m.Number)
 		}
 		if last.From > c.info.GetLatestFrom() || m.Since > head {
-			c.report("member %d came after event %d and reads from %d, and nobody is to read from later than %d", m.Number, m.Since, last.From, c.info.GetLatestFrom())
+			c.report("member %d has a join position out of range (since %d, readable from %d, latest_from %d)", m.Number, m.Since, last.From, c.info.GetLatestFrom())
 		}
 	}
 	if c.present != c.info.GetMembers() {
-		c.report("%d members are present, and its row says %d", c.present, c.info.GetMembers())
+		c.report("found %d current members, but the stored count is %d", c.present, c.info.GetMembers())
 	}
 	if at := c.info.GetDissolvedAt(); at > head {
-		c.report("it was dissolved by event %d, and its log has %d", at, head)
+		c.report("dissolved at seq %d, but the log ends at %d", at, head)
 	}
 	if c.info == nil && len(c.numbers) > 0 {
-		c.report("it has members and no row that says what it is")
+		c.report("members exist, but the conversation row is missing")
 	}
 }
 
-// readable verifies what a member may read: the intervals are sorted and do not touch, the
-// last one is open if the member has not left, and none goes beyond the log or beyond the
-// dissolution of the conversation.
+// readable checks that m's intervals are sorted and non-adjacent, that only a current member's last
+// interval is open, and that none extends past the log's end or the conversation's dissolution.
 func (c *verifier) readable(m *pb.Member, head uint64) {
 	next := uint64(1)
 	for i, in := range m.Readable {
 		last := i == len(m.Readable)-1
 		open := in.Through == 0
 		if at := c.info.GetDissolvedAt(); at != 0 && max(in.From, in.Through) > at {
-			c.report("member %d may read what was said after the conversation was dissolved: %v", m.Number, m.Readable)
+			c.report("member %d has readable ranges past the dissolution: %v", m.Number, m.Readable)
 		}
 		if in.From < next || in.From > head+1 || in.Through > head || !open && in.Through < in.From || open != (last && isCurrent(m)) {
-			c.report("what member %d may read is not rising, apart and within the log: %v", m.Number, m.Readable)
+			c.report("member %d has unsorted, overlapping or out-of-range readable ranges: %v", m.Number, m.Readable)
 			return
 		}
 		next = in.Through + 2
 	}
-	if len(m.Readable) == 0 && (isCurrent(m) || c.info.GetType() != pb.Conversation_DIRECT) { // A side may be closed from the beginning.
-		c.report("member %d may read nothing", m.Number)
+	if len(m.Readable) == 0 && (isCurrent(m) || c.info.GetType() != pb.Conversation_DIRECT) { // A direct conversation's side can start out closed.
+		c.report("member %d has no readable range", m.Number)
 	}
 }
 
@@ -103,7 +102,7 @@ func (c *verifier) readable(m *pb.Member, head uint64) {
 func (c *verifier) names() {
 	for key := range Numbers.Scan(c, nil) {
 		if _, ok := c.numbers[key.Member]; !ok {
-			c.report("the number %d is no member's", key.Member)
+			c.report("member number %d has no member row", key.Member)
 		}
 	}
 }
@@ -112,7 +111,7 @@ func (c *verifier) names() {
 func (c *verifier) presence() {
 	for key := range CurrentMembers.Scan(c, nil) {
 		if !Members.Has(c, pb.MemberKey(key)) {
-			c.report("the user %d is present and was never a member", key.User)
+			c.report("user %d is in the current member index, but has no member row", key.User)
 		}
 	}
 }
@@ -121,7 +120,7 @@ func (c *verifier) presence() {
 func (c *verifier) admins() {
 	for key := range Admins.Scan(c, nil) {
 		if !Members.Has(c, pb.MemberKey(key)) {
-			c.report("the user %d is an admin and was never a member", key.User)
+			c.report("user %d is in the admin index, but has no member row", key.User)
 		}
 	}
 }
@@ -133,15 +132,15 @@ func (c *verifier) hidden() {
 	gone, _ := lastExpired.Get(c)
 	for key := range Hidden.Scan(c, nil) {
 		if key.Member == 0 || key.Member >= c.info.GetNextNumber() || key.Seq == 0 || key.Seq > head {
-			c.report("member %d has deleted the message %d, and one of them does not exist", key.Member, key.Seq)
+			c.report("member %d hid message %d, but the member or the message does not exist", key.Member, key.Seq)
 		}
-		if key.Seq > gone.GetSeq() { // Counts of expired messages are deleted at once, but these rows only when the member reads on.
+		if key.Seq > gone.GetSeq() { // Expiry deletes counts immediately, but Hidden rows only when the marker advances.
 			counts[key.Seq]++
 		}
 	}
 	for key, row := range HiddenCounts.Scan(c, nil) {
 		if row.Members != counts[key.Seq] {
-			c.report("message %d was deleted by %d members for themselves, and its count says %d", key.Seq, counts[key.Seq], row.Members)
+			c.report("message %d is hidden by %d members, but the stored count is %d", key.Seq, counts[key.Seq], row.Members)
 		}
 		delete(counts, key.Seq)
 	}
@@ -151,6 +150,6 @@ func (c *verifier) hidden() {
 	}
 	slices.Sort(uncounted)
 	for _, seq := range uncounted {
-		c.report("message %d was deleted by %d members for themselves, and nobody counted", seq, counts[seq])
+		c.report("message %d is hidden by %d members, but has no stored count", seq, counts[seq])
 	}
 }

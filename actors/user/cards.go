@@ -8,8 +8,8 @@ import (
 	"kith/actors/pb"
 )
 
-// The tables of what a card shows. The feature profiles writes Profiles, the feature presence
-// LastSeen, the feature marks Marks, and the feature pages FollowCounts.
+// Tables that make up a user's card. They are written by the profiles, presence, marks and pages features,
+// respectively.
 var (
 	Profiles     = entity.OneRow[pb.Profile]()
 	LastSeen     = entity.OneRow[pb.LastSeen]()
@@ -20,11 +20,11 @@ var (
 // CardQuery identifies a user whose card is requested.
 type CardQuery struct {
 	UserID string
-	Via    uint64 // a group in which both may be acquainted, or 0
+	Via    uint64 // a group that the user shares with the caller, or 0
 }
 
-// Cards returns the cards of people as the caller may see them. The caller must be the user of
-// this entity. Of people who do not exist, or not any more, they only say that.
+// Cards returns the requested users' cards as the caller may see them. It must run on the caller's entity.
+// The card of a missing or erased user has only UserId and Gone set.
 func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	asks := make([]*pb.CardRequest, len(who))
 	for i, w := range who {
@@ -42,7 +42,7 @@ func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	return cards
 }
 
-// resolveAcquaintance asks each group once who is acquainted with the caller there.
+// resolveAcquaintance sets Acquainted in asks, using one query per distinct group.
 func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest) {
 	var groups []*pb.AcquaintedRequest
 	for i, w := range who {
@@ -56,7 +56,7 @@ func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest
 		groups[at].UserIds = append(groups[at].UserIds, w.UserID)
 	}
 	for g, known := range entity.AskAll[*pb.AcquaintedResponse](v, groups) {
-		for i, w := range who { // The caller may not be in the group: then nobody is acquainted.
+		for i, w := range who { // The response is nil if the caller is not in the group.
 			if w.Via == groups[g].ConversationId && slices.Contains(known.Reply.GetUserIds(), w.UserID) {
 				asks[i].Acquainted = true
 			}
@@ -64,13 +64,14 @@ func resolveAcquaintance(v *entity.View, who []CardQuery, asks []*pb.CardRequest
 	}
 }
 
-// addViewerFields adds to somebody's card what only the caller's own rows say. Whoever hides their
-// presence from somebody sees the presence of that person only roughly.
+// addViewerFields adds the fields that come from the caller's rows, such as friendship and the contact
+// name. If the caller hides their presence from the card's user, that user's presence is made approximate
+// in return.
 func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest) *pb.PersonItem {
 	other := Requester{Caller: v.Person(card.UserId), Acquainted: known.Acquainted || known.Direct}
 	card = card.CloneVT()
 	card.Friend, card.Blocked = IsFriend(v, other.Caller), HasBlocked(v, other.Caller)
-	if card.Blocked { // It would be a way to write to them. The name stays, or they would not know whom they have blocked.
+	if card.Blocked { // A blocked user could send messages through their bio. The name is kept to identify them.
 		card.Bio = ""
 	}
 	if c := contact(v, other.Caller); c != nil {
@@ -82,7 +83,8 @@ func addViewerFields(v *entity.View, card *pb.PersonItem, known *pb.CardRequest)
 	return card
 }
 
-// ApproximatePresence returns a presence as people get it who may not see it exactly.
+// ApproximatePresence reduces p to a coarse value, such as "recently", for viewers who may not see the
+// exact time.
 func ApproximatePresence(now time.Time, p *pb.PersonPresence) *pb.PersonPresence {
 	away := now.Sub(time.UnixMilli(p.GetLastSeen()))
 	switch {

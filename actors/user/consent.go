@@ -8,28 +8,28 @@ import (
 	"kith/actors/policy"
 )
 
-// Consents is the ledger of what a user has agreed to. Only RecordConsent writes it.
+// Consents is the append-only ledger of a user's consent decisions. Only RecordConsent writes to it.
 var Consents = entity.TableBy[pb.ConsentKey]()
 
-// ImportContacts is the purpose of storing the contacts of somebody's phone.
+// ImportContacts is the consent purpose for storing a user's address book.
 var ImportContacts = policy.NewPurpose("contacts", 1, "to find out which of the people in your address book are here, and to tell you when others join")
 
-// Terms is the name under which the ledger has the versions of the terms that a user has
-// accepted.
+// Terms is the purpose name under which the ledger records acceptance of the terms of service.
 const Terms = "terms"
 
 var acceptTerms = policy.NewBool("accept_terms", false, policy.Setting[bool]{
-	About: "requires people to accept the terms before they can use the server, and again after a material change. " +
-		"Usually false: an app needs a page for it, or asks when people sign up."})
+	About: "requires users to accept the terms before using the server, and again after a material change. It is off by default" +
+		" because the app needs a screen for it, or may already ask at sign-up."})
 
-// maxConsentEntries is the number of entries that a user can have for each purpose, because they are
-// never deleted. A consent can always be withdrawn, so the last one is reserved for that.
+// maxConsentEntries limits the ledger entries per purpose, since entries are never deleted. The last slot
+// is reserved so that consent can always be withdrawn.
 const maxConsentEntries = 1000
 
-// Consented reports whether the user agrees now that their data is used for a purpose. It reads
-// one row. Ask it in each command that stores or uses the data, also if the work goes on in
-// another Step: they may have withdrawn their consent meanwhile. It does not hold while somebody gets the data
-// who was not named to them.
+// Consented reports whether the user currently consents to purpose p. Consent lapses if the purpose has a
+// new version or a recipient that was not disclosed to the user.
+//
+// It reads one row. Call it in every Step that stores or uses the data, including continuations, because
+// consent can be withdrawn between Steps.
 func Consented(v entity.Viewer, p policy.Purpose) bool {
 	_, last := lastConsent(v, p.Name)
 	return last.GetGiven() && last.Version == p.Version &&
@@ -49,28 +49,28 @@ func lastConsent(v entity.Viewer, purpose string) (key pb.ConsentKey, last *pb.C
 	return key, last
 }
 
-// RecordConsent adds an entry to the ledger: the user has agreed to a version, or has withdrawn it.
+// RecordConsent appends a ledger entry that gives or withdraws consent to a version of a purpose.
 func RecordConsent(tx *entity.Tx, purpose string, version uint32, given bool) error {
 	key, last := lastConsent(tx, purpose)
 	if last == nil {
 		key = pb.ConsentKey{Purpose: purpose, Room: maxConsentEntries + 1}
 	}
 	if key.Room--; given && key.Room < 2 {
-		return entity.Errorf(entity.TooLarge, "you have changed this consent too often; it can only be withdrawn now")
+		return errConsentChangedTooOften
 	}
 	entry := &pb.Consent{Given: given, Version: version, At: tx.Now().UnixMilli()}
 	if given {
 		entry.Recipients = tx.Policy().Recipients[purpose]
 	}
-	if tx.Caller().Ref() == tx.Self() { // Otherwise it is a guardian, whose device is their own business.
+	if tx.Caller().Ref() == tx.Self() { // Do not record a guardian's device.
 		entry.Device = tx.Caller().Device
 	}
 	Consents.Put(tx, key, entry)
 	return nil
 }
 
-// WithdrawConsent ends a consent, if there is one. The features that use the data delete it in
-// After(ConsentWithdrawn).
+// WithdrawConsent withdraws the user's consent to p, if given. Features that use the data delete it in an
+// After hook on ConsentWithdrawn.
 func WithdrawConsent(tx *entity.Tx, p policy.Purpose) error {
 	if !LastConsent(tx, p.Name).GetGiven() {
 		return nil
@@ -82,7 +82,7 @@ func WithdrawConsent(tx *entity.Tx, p policy.Purpose) error {
 	return nil
 }
 
-// TermsRequired reports whether the user has to accept the current terms before they go on.
+// TermsRequired reports whether the user must accept the current terms before continuing.
 func TermsRequired(v entity.Viewer) bool {
 	return acceptTerms.Of(v) && v.Policy().Terms.Required(LastConsent(v, Terms).GetVersion(), v.Now())
 }

@@ -9,26 +9,24 @@ import (
 	"kith/actors/pb"
 )
 
-// The tables of devices and of their tokens that are dead. The feature devices describes them.
+// Tables for signed-in devices and revoked tokens. See the devices feature.
 var (
 	Devices   = entity.TableBy[pb.DeviceKey]()
 	SignedOut = entity.OneRow[pb.SignedOut]()
 )
 
 const (
-	// maxSignedOut is the maximum number of signed-out devices that are stored one by one.
-	// It is 64 because many apps create a new device id with each login, and sign it out
-	// with each logout.
+	// maxSignedOut limits the signed-out devices that are tracked individually. It allows for apps that
+	// generate a new device ID at every sign-in.
 	maxSignedOut = 64
 
-	// ConnectedAtPrecision is the precision of the time at which a device last connected. A
-	// higher precision would cost a write for every reconnection, and nobody needs it to
-	// recognise their own phone.
+	// ConnectedAtPrecision is the precision of a device's last connection time. An hour is enough for
+	// users to recognize their devices, and avoids a write on every reconnect.
 	ConnectedAtPrecision = time.Hour
 )
 
-// SignOut signs out the device that an event names, and reports whether it was signed in. The gateway
-// receives the event, and closes the connections of the device.
+// SignOut signs out the device in out and reports whether it was signed in. It emits out, which makes the
+// gateway close the device's connections.
 func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) bool {
 	key := pb.DeviceKey{Device: out.DeviceId}
 	device, ok := Devices.Get(tx, key)
@@ -44,7 +42,7 @@ func SignOut(tx *entity.Tx, out *pb.DeviceSignedOut, why pb.SecurityEntry_What) 
 	return true
 }
 
-// SignOutOthers is SignOut for all devices except the caller's. It returns the ids of those that were in the list.
+// SignOutOthers signs out every device except the caller's, and returns the IDs of the devices it removed.
 func SignOutOthers(tx *entity.Tx) []string {
 	dead := SignedOut.Edit(tx)
 	ids := RevokeOtherDevices(tx, dead)
@@ -54,8 +52,8 @@ func SignOutOthers(tx *entity.Tx) []string {
 	return ids
 }
 
-// RevokeOtherDevices signs out all devices except the caller's, and returns the ids of those that were
-// in the list. It also makes the tokens of devices dead that are no longer in the list.
+// RevokeOtherDevices removes every device except the caller's and returns their IDs. It updates dead to
+// revoke the tokens of all other devices, including unlisted ones.
 func RevokeOtherDevices(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 	me := tx.Caller().Device
 	mine := RevokedThrough(dead, me)
@@ -73,7 +71,8 @@ func RevokeOtherDevices(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 		d.Through = max(d.Through, through)
 		dead.OthersThrough = max(dead.OthersThrough, d.Through)
 	}
-	// A second from a clock that was ahead does not end new tokens, so the devices then keep their own.
+	// A cutoff set while the clock was ahead does not revoke new tokens, so keep the per-device entries in
+	// that case.
 	if dead.OthersThrough <= tx.MaxNow().Add(entity.TokenLeeway.Of(tx)).Unix() {
 		dead.Devices = nil
 	}
@@ -81,8 +80,9 @@ func RevokeOtherDevices(tx *entity.Tx, dead *pb.SignedOut) (ids []string) {
 	return ids
 }
 
-// IssuedThrough returns the second up to which the tokens that a device has now were issued. If it or the
-// caller has shown a token from the future, their issuer goes by the machine's clock.
+// IssuedThrough returns the latest possible issue time of device's current tokens, in Unix seconds. If the
+// device or the caller presented a future-dated token, it assumes that the issuer follows the machine's
+// clock.
 func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {
 	now := tx.Now()
 	mine, _ := Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
@@ -92,7 +92,8 @@ func IssuedThrough(tx *entity.Tx, device *pb.Device) int64 {
 	return max(now.Unix(), device.GetIssuedAt())
 }
 
-// RevokedThrough returns the second up to which the tokens of a device are dead, or 0 if none is.
+// RevokedThrough returns the time, in Unix seconds, up to which tokens issued to a device are revoked, or
+// 0 if none are.
 func RevokedThrough(dead *pb.SignedOut, id string) int64 {
 	for _, d := range dead.GetDevices() {
 		if d.DeviceId == id {
@@ -102,9 +103,8 @@ func RevokedThrough(dead *pb.SignedOut, id string) int64 {
 	return dead.GetOthersThrough()
 }
 
-// SetRevokedThrough stores the second up to which the tokens of a device are dead. If there are too
-// many devices, it removes the oldest entry and applies its second to all devices without
-// an entry.
+// SetRevokedThrough revokes the tokens issued to a device up to the given Unix second. Beyond maxSignedOut
+// entries, it evicts the oldest and applies that cutoff to all devices without an entry.
 func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {
 	dead.Devices = slices.DeleteFunc(dead.Devices, func(d *pb.SignedOut_Device) bool { return d.DeviceId == id })
 	dead.Devices = append(dead.Devices, &pb.SignedOut_Device{DeviceId: id, Through: second})
@@ -114,14 +114,14 @@ func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {
 	}
 }
 
-// maxDescriptionBytes is the maximum length of each field in which a client describes
-// itself. The longest model names have 60 bytes.
+// maxDescriptionBytes limits each field of a device description. The longest model names are about 60
+// bytes.
 const maxDescriptionBytes = 128
 
-// ValidateDevice returns an error if a device cannot describe itself with these fields.
+// ValidateDevice returns an error if any field of a device description is too long.
 func ValidateDevice(fields ...string) error {
 	if slices.ContainsFunc(fields, func(s string) bool { return len(s) > maxDescriptionBytes }) {
-		return entity.Errorf(entity.TooLarge, "model, os, sdk and app can have at most %d bytes each", maxDescriptionBytes)
+		return errDeviceInfoTooLarge.With(maxDescriptionBytes)
 	}
 	return nil
 }

@@ -5,23 +5,24 @@ import (
 	"kith/actors/pb"
 )
 
-// Dialogs has a user's rows about their conversations. Only the feature dialogs writes them.
+// Dialogs stores the user's chat list. Only the dialogs feature writes to it.
 var Dialogs = entity.TableBy[pb.DialogKey]()
 
-// The places with posts that the user is in. Only the features tribes and pages write them.
+// The tribes that the user belongs to and the users they follow. Only the tribes and pages features write
+// to these tables.
 var (
 	Tribes   = entity.TableBy[pb.OwnTribeKey]()
 	Followed = entity.TableBy[pb.FollowedPersonKey]()
 )
 
-// PostNotices has what concerns the user in tribes and on pages. Only the feature notices writes them.
+// PostNotices stores the user's activity list for tribes and pages. Only the notices feature writes to it.
 var PostNotices = entity.TableBy[pb.PostNoticeKey]()
 
-// Reminders has the messages of which the user wants to be reminded. Only the feature reminders writes them.
+// Reminders stores the user's message reminders. Only the reminders feature writes to it.
 var Reminders = entity.TableBy[pb.ReminderKey]()
 
-// NoticeKey returns the key of a notice. Each date of a meetup has its own, and so has each thing that can happen to a tribe: they
-// are in the bits that no seq uses.
+// NoticeKey returns the table key of a notice. Each meetup date and each kind of tribe-level notice gets a
+// distinct key, encoded in the high bits that seqs never use.
 func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 	which := uint64(n.Date)
 	if n.Seq == 0 {
@@ -30,7 +31,7 @@ func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 	return pb.PostNoticeKey{Conversation: n.ConversationId, Post: n.Seq | which<<entity.NumberBits}
 }
 
-// Invitations has those that the user has not answered. The feature groups writes it.
+// Invitations stores the user's pending invitations. The groups feature writes to it.
 var Invitations = entity.TableBy[pb.InvitationKey]()
 
 // follows yields the conversations that the user is in.
@@ -42,8 +43,8 @@ func follows(v *entity.View, yield func(entity.Subscription) bool) {
 	}
 }
 
-// HasDirect reports whether the user has a direct conversation with somebody that the user has opened or
-// answered, and not closed. Then the other person is acquainted with them.
+// HasDirect reports whether the user has an open direct conversation with other that the user started or
+// replied in. If so, other counts as an acquaintance.
 func HasDirect(v *entity.View, other entity.Caller) bool {
 	account, _ := Accounts.Get(v)
 	d, ok := Dialogs.Get(v, pb.DialogKey{Conversation: v.DirectNumber(account.GetUserId(), other.User)})

@@ -8,16 +8,17 @@ import (
 	"kith/actors/pb"
 )
 
-// Of an erased person only the row of their account is left for some time. It has their user id only
-// for a webhook. It refuses everything that still comes for them: calls of their devices, and tells
-// that were on their way. The feature accounts writes it.
+// After a user is erased, the accounts feature keeps their Account row as a temporary tombstone. The
+// tombstone causes late calls from devices and in-flight tells to be rejected. It retains the user ID only
+// if a webhook needs it.
 
-// DataLocations has the entities that know something about the user, if no other row of the user names
-// them.
+// DataLocations lists the entities that store data about the user and that no other row of the user refers
+// to.
 var DataLocations = entity.TableBy[pb.DataLocationKey]()
 
-// AddDataLocation notes that another entity may have rows about the user of this one. Every feature that
-// stores such rows elsewhere must call it, unless another row of the user names that entity.
+// AddDataLocation records that the entity to may store rows about this user, so that erasure can find
+// them. Every feature that stores such rows must call it, unless another of the user's rows already refers
+// to that entity.
 func AddDataLocation(tx *entity.Tx, to entity.Ref) {
 	if key := dataLocationKey(to); !DataLocations.Has(tx, key) {
 		DataLocations.Put(tx, key, &pb.DataLocation{})
@@ -28,10 +29,11 @@ func dataLocationKey(to entity.Ref) pb.DataLocationKey {
 	return pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
 }
 
-// ErasedID is in a dialog instead of the user id of somebody who was erased. Nobody can have this id.
+// ErasedID replaces an erased peer's user ID in a dialog. No account can have this ID.
 const ErasedID = "(deleted)"
 
-// AddPairDataLocation is AddDataLocation to the entity of the pair that the user and somebody else are.
+// AddPairDataLocation calls AddDataLocation for the direct conversation of me and other, unless a dialog
+// already refers to it.
 func AddPairDataLocation(tx *entity.Tx, me, other string) {
 	if pair := tx.DirectNumber(me, other); !Dialogs.Has(tx, pb.DialogKey{Conversation: pair}) {
 		AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, pair))
@@ -44,11 +46,7 @@ func IsErased(v entity.Viewer) bool {
 	return account.GetErasedAt() != 0
 }
 
-func errErased() error {
-	return entity.Errorf(entity.Unauthorized, "this account was deleted")
-}
-
-// rejectIfErased refuses all commands for an erased person, except those that erase them.
+// rejectIfErased rejects all commands for an erased user, except the ones that complete the erasure.
 func rejectIfErased(v entity.Viewer, req proto.Message) error {
 	if !IsErased(v) {
 		return nil
@@ -56,28 +54,28 @@ func rejectIfErased(v entity.Viewer, req proto.Message) error {
 	switch req.(type) {
 	case *pb.EraseAccountRequest, *pb.EraseAccountPageRequest, *pb.ReleaseUserIdRequest:
 		return nil
-	case *pb.ForgetRelationRequest: // A refusal would be answered with the same request, for ever.
+	case *pb.ForgetRelationRequest: // Rejecting it would make two erased users exchange this request forever.
 		return nil
 	}
 	if tx, ok := v.(*entity.Tx); ok && tx.Mutant(mutant.ErasedReturns) {
 		Accounts.Delete(tx)
 		return nil
 	}
-	if v.Caller().Key() != "" { // There is nothing wrong with the key.
-		return entity.Errorf(entity.NotFound, "this user was deleted, and their id cannot be used again yet")
+	if v.Caller().Key() != "" { // Unauthorized would wrongly suggest that the key is invalid.
+		return errUserRecentlyDeleted
 	}
-	return errErased()
+	return errOwnAccountDeleted
 }
 
-// onLateTell tells whoever has told something to an erased person to forget them, too. So nothing is left
-// of a person who was invited, or became a member, while they were erased.
+// onLateTell propagates the erasure to an entity that sent a tell to an erased user. This cleans up
+// invitations and memberships that raced with the erasure.
 func onLateTell(tx *entity.Tx, from entity.Ref) {
 	if IsErased(tx) {
 		PropagateErasure(tx, from)
 	}
 }
 
-// PropagateErasure tells another entity to forget the user of this one.
+// PropagateErasure tells the entity by to delete its data about this user.
 func PropagateErasure(tx *entity.Tx, by entity.Ref) {
 	me := tx.Self().ID
 	switch by.Kind {

@@ -5,12 +5,12 @@ import (
 	"kith/actors/pb"
 )
 
-// Evaluator returns the decisions of the caller, who must be the user of this entity, about a person
-// or, with `as`, about anybody in an audience. The conversation is a group in which both may be
-// acquainted, or 0.
+// Evaluator returns a function that evaluates the caller's privacy rules, either for the user userID or
+// for a generic member of the audience as. Exactly one of the two must be set. conversation is a group
+// shared with userID, or 0. It must run on the caller's entity.
 func Evaluator(v *entity.View, userID string, as pb.Audience, conversation uint64) (func(pb.PrivacyAction) Decision, error) {
 	if (userID == "") == (as == pb.Audience_AUDIENCE_UNSPECIFIED) {
-		return nil, entity.Errorf(entity.Invalid, "name either a person in user_id or an audience in `as`")
+		return nil, entity.ErrFieldInvalid.With("user_id", "or `as` must be set, but not both")
 	}
 	if userID == "" {
 		return func(act pb.PrivacyAction) Decision { return MayAudience(v, as, act) }, nil
@@ -23,15 +23,15 @@ func Evaluator(v *entity.View, userID string, as pb.Audience, conversation uint6
 	return func(act pb.PrivacyAction) Decision { return May(v, who, act) }, nil
 }
 
-// acquainted reports whether the caller has an open direct conversation with somebody, or shares a
-// group in which they see each other. It does not ask for the other person's side of the direct
-// conversation: the answer would show whether they have blocked the caller.
+// acquainted reports whether the caller has an open direct conversation with other, or shares a group in
+// which they can see each other. It ignores other's side of the direct conversation, which would reveal a
+// block.
 func acquainted(v *entity.View, other entity.Caller, group uint64) bool {
 	return HasDirect(v, other) || shares(v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{other.User}, OfCaller: true})
 }
 
-// SharesGroup reports whether the caller is acquainted with somebody because both are in a group,
-// which may be 0.
+// SharesGroup reports whether the caller and userID are acquainted through group. It returns false if
+// group is 0.
 func SharesGroup(v entity.Viewer, userID string, group uint64) bool {
 	return shares(v, &pb.AcquaintedRequest{ConversationId: group, UserIds: []string{userID}})
 }
@@ -44,12 +44,14 @@ func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
 	return err == nil && len(shared.UserIds) > 0
 }
 
-// QueryStatus asks a person from an entity that is not theirs.
+// QueryStatus returns a user's status, such as whether they are suspended. Call it from a different
+// entity.
 func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStatusResponse, error) {
 	return entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: userID})
 }
 
-// WithoutBlockers returns those of some members who say that they have not blocked the caller.
+// WithoutBlockers returns the given members who have not blocked the caller. It also omits members whose
+// query fails.
 func WithoutBlockers(v entity.Viewer, members []*pb.Member) (rest []*pb.Member) {
 	if len(members) == 0 {
 		return nil

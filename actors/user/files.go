@@ -5,7 +5,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Files has what the user has uploaded. The feature files writes it.
+// Files stores the user's uploads. The files feature writes to it.
 var Files = entity.TableBy[pb.OwnFileKey]()
 
 // HasFiles reports whether the user has any files.

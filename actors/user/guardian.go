@@ -8,10 +8,10 @@ import (
 	"kith/actors/policy"
 )
 
-// Guardians has the guardian of the user. Only the feature guardians writes it.
+// Guardians stores the user's guardian. Only the guardians feature writes to it.
 var Guardians = entity.OneRow[pb.Guardian]()
 
-// GuardianAge says who needs a guardian.
+// GuardianAge is the age below which users need a guardian's approval.
 var GuardianAge = policy.NewInt("guardian_age", 0, policy.Setting[int]{Unit: "years", Min: 0, Max: 18,
 	Profiles: map[string]int{"kaliu": 18},
 	Check: func(_ *policy.Policy, years int) error {
@@ -20,10 +20,11 @@ var GuardianAge = policy.NewInt("guardian_age", 0, policy.Setting[int]{Unit: "ye
 		}
 		return nil
 	},
-	About: "is the age below which people need a guardian who allows them to use the server: 14, 16 or 18; 0: nobody does. It has no effect without ask_age."})
+	About: "is the age below which users need a guardian's approval to use the server: 14, 16 or 18. Zero disables the " +
+		"requirement. It has no effect without ask_age."})
 
-// NeedsGuardian reports whether the user is so young that a guardian has to allow them to use the
-// server, also if they have one already.
+// NeedsGuardian reports whether the user's age requires a guardian's approval, whether or not they already
+// have it.
 func NeedsGuardian(v entity.Viewer) bool {
 	if !AskAge.Of(v) || GuardianAge.Of(v) == 0 {
 		return false

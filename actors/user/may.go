@@ -6,8 +6,8 @@ import (
 	"kith/actors/policy"
 )
 
-// The tables of the people whom a user knows, and of what the user allows them. The features
-// privacy, friends, contacts and encounters write them.
+// Tables for a user's relationships and privacy rules, written by the privacy, friends, contacts and
+// encounters features.
 var (
 	Rules      = entity.TableBy[pb.PrivacyRuleKey]()
 	Exceptions = entity.TableBy[pb.PrivacyExceptionKey]()
@@ -27,29 +27,28 @@ var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool
 // Requester is a user who wants to see this user's data or to contact them.
 type Requester struct {
 	entity.Caller
-	// Acquainted reports whether both are in a conversation in which they can see each other.
-	// Whoever asks must have checked it: neither side's rows say it for both.
+	// Acquainted reports whether the two users share a conversation in which they can see each other. The
+	// calling code must determine this, because neither user's rows are sufficient.
 	Acquainted bool
-	// Saved reports whether the user has their phone number in the address book. It only counts for
+	// Saved reports whether the requester's phone number is in the user's address book. It applies only to
 	// FIND_BY_NUMBER.
 	Saved bool
-	// IgnoreAutoAccepted makes a friend whom only a rule of the user has let in count as none.
+	// IgnoreAutoAccepted disregards a friendship that the user's rules accepted automatically.
 	IgnoreAutoAccepted bool
 }
 
-// A Decision says whether somebody may do something, and why.
+// A Decision is the result of a privacy check.
 type Decision struct {
 	Allowed  bool
 	Reason   pb.Reason
-	Audience pb.Audience // that the user has chosen for this act
-	Since    int64       // when the user has blocked them, in Unix milliseconds; 0: they have not
+	Audience pb.Audience // the user's effective audience for the action
+	Since    int64       // when the requester was blocked, in Unix milliseconds, or 0
 }
 
-// May decides whether somebody may see something of the user of this entity, or reach them. It
-// is the only place where that is decided, so all features must call it. It judges people who
-// come new: what already exists between two people is changed only by a block.
+// May decides whether other may perform act on this entity's user. All features must use it for privacy
+// decisions. The rules govern new interactions; only a block affects an existing relationship.
 //
-// It reads three to ten rows, see BenchmarkMay.
+// It reads 3 to 10 rows; see BenchmarkMay.
 func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	rule := ruleFor(v, act)
 	audience, reason := audienceOf(v, act, rule)
@@ -65,7 +64,7 @@ func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	if gaveFalseAge(v, other.Caller) {
 		return Decision{false, pb.Reason_MINOR, audience, 0}
 	}
-	if rule.GetExceptions() > 0 { // Most people make none, so this saves a row.
+	if rule.GetExceptions() > 0 { // Skip the lookup in the common case of no exceptions.
 		e, ok := Exceptions.Get(v, pb.PrivacyExceptionKey{Act: uint32(act), User: other.Number})
 		if ok && e.UserId == other.User {
 			return Decision{e.Allowed, pb.Reason_EXCEPTION, audience, 0}
@@ -81,8 +80,9 @@ func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	return Decision{allowed, reason, audience, 0}
 }
 
-// MayRead is May for a post or a comment of the user, which has an audience of its own. Whether the reader is a member, a
-// follower or chosen is known elsewhere. PUBLIC means that they are a stranger there.
+// MayRead reports whether reader may see the user's post or comment with the given audience. It does not
+// check membership, following or the list of chosen readers. A kind of PUBLIC means that the reader is not
+// a member.
 func MayRead(v entity.Viewer, reader entity.Caller, kind pb.Readers_Kind) bool {
 	switch {
 	case IsErased(v) || HasBlocked(v, reader) || gaveFalseAge(v, reader):
@@ -103,8 +103,8 @@ func ReadableSince(v entity.Viewer, kind pb.Readers_Kind) int64 {
 	return age.GetAdultSince()
 }
 
-// allowedByWave reports whether the user and somebody have waved at each other, and that allows an act. It ends
-// when the user leaves them out of Nearby, for then the encounter is in no list from which they could forget it.
+// allowedByWave reports whether a mutual wave allows other to perform act. The permission ends if the user
+// excludes other from Nearby, because the encounter is then unlisted and the user could not delete it.
 func allowedByWave(v entity.Viewer, other entity.Caller, act pb.PrivacyAction) bool {
 	if act != pb.PrivacyAction_SEND_MESSAGE {
 		return false
@@ -113,15 +113,16 @@ func allowedByWave(v entity.Viewer, other entity.Caller, act pb.PrivacyAction) b
 	return ok && w.UserId == other.User && !IsMinor(v) && May(v, Requester{Caller: other}, pb.PrivacyAction_SEE_NEARBY).Allowed
 }
 
-// MayKnowWhere reports whether somebody may learn that the user is nearby, or has met them.
+// MayKnowWhere reports whether other may see the user in Nearby or in an encounter.
 func MayKnowWhere(v *entity.View, other entity.Caller) bool {
 	acquainted := AudienceOf(v, pb.PrivacyAction_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
 	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.PrivacyAction_SEE_NEARBY).Allowed
 }
 
-// gaveFalseAge reports whether the user is a minor to whom somebody has falsely claimed to be one. Then nothing lets them
-// through, except a new friendship, for which only the minor can ask. To delete contacts and exceptions would not be
-// enough: an address book brings a contact back, and a rule that a minor has opened names nobody.
+// gaveFalseAge reports whether the user is a minor and other falsely posed as a minor to them. Such a
+// requester is denied everything unless the minor initiates a new friendship. Deleting contacts and
+// exceptions would not suffice: an address book import can restore a contact, and a rule may allow
+// everyone.
 func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
 	if !IsMinor(v) || !FalseAgeAdults.Has(v, pb.FalseAgeAdultKey{User: other.Number}) {
 		return false
@@ -129,7 +130,7 @@ func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
 	return !inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_FRIENDS)
 }
 
-// usesAvatarRule reports whether the rule for the image decides about an act.
+// usesAvatarRule reports whether act falls back to the SEE_PROFILE rule.
 func usesAvatarRule(act pb.PrivacyAction, rule *pb.PrivacyRule) bool {
 	return act == pb.PrivacyAction_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
 }
@@ -139,17 +140,17 @@ func ruleFor(v entity.Viewer, act pb.PrivacyAction) *pb.PrivacyRule {
 	return rule
 }
 
-// MayAudience is May for anybody who belongs to an audience but to no smaller one, and for whom
-// there is no exception.
+// MayAudience is like May for a hypothetical user whose narrowest audience is who and who has no
+// exception.
 func MayAudience(v entity.Viewer, who pb.Audience, act pb.PrivacyAction) Decision {
 	audience, reason := audienceOf(v, act, ruleFor(v, act))
 	return Decision{audience <= who && audience != pb.Audience_NOBODY, reason, audience, 0}
 }
 
-// HasBlocked reports whether the user has blocked somebody.
+// HasBlocked reports whether the user has blocked other.
 func HasBlocked(v entity.Viewer, other entity.Caller) bool { return blocked(v, other) != nil }
 
-// blocked returns the row with which the user has blocked somebody, or nil.
+// blocked returns the block list entry for other, or nil.
 func blocked(v entity.Viewer, other entity.Caller) *pb.BlockedPerson {
 	if b, ok := Blocked.Get(v, pb.BlockedPersonKey{User: other.Number}); ok && b.UserId == other.User {
 		return b
@@ -157,8 +158,8 @@ func blocked(v entity.Viewer, other entity.Caller) *pb.BlockedPerson {
 	return nil
 }
 
-// AudienceOf returns the audience that the user has chosen for an act, or the default. Strangers
-// are never in that of somebody who is younger than 16, and not in the default of other minors.
+// AudienceOf returns the user's effective audience for act. For users under 16 it is never wider than
+// CONTACTS. For older minors, that cap applies only to defaults.
 func AudienceOf(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 	audience, _ := audienceOf(v, act, ruleFor(v, act))
 	return audience
@@ -196,8 +197,8 @@ func KeepAudiences(tx *entity.Tx, change func()) {
 	}
 }
 
-// defaultAudience returns the audience of a rule that the user has not set. A tenant setting
-// opens a rule only if it also did when the account was created.
+// defaultAudience returns the audience of a rule that the user has not set. A tenant setting widens the
+// default only if it was also in effect when the account was created.
 func defaultAudience(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 	switch act {
 	case pb.PrivacyAction_SEE_PROFILE, pb.PrivacyAction_CREDIT, pb.PrivacyAction_SEE_NEARBY, pb.PrivacyAction_SHOW_TO_ASSISTANT:
@@ -212,15 +213,15 @@ func defaultAudience(v entity.Viewer, act pb.PrivacyAction) pb.Audience {
 		if account, _ := Accounts.Get(v); foundByNumber.Of(v) && account.GetFoundByNumberByDefault() {
 			return pb.Audience_EVERYBODY
 		}
-		// People who know each other have each other's numbers. Whoever tries numbers finds nobody,
-		// because nobody has theirs.
+		// This prevents enumeration: acquaintances have each other's numbers, but an attacker who guesses
+		// numbers is in no one's address book.
 		return pb.Audience_CONTACTS
 	}
 	return pb.Audience_ACQUAINTED
 }
 
-// inAudience reports whether somebody is in an audience. The audiences contain each other, so the
-// cheapest one that is enough decides.
+// inAudience reports whether other belongs to audience. Audiences are nested, so it tries the cheapest
+// sufficient check first.
 func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 	switch {
 	case audience == pb.Audience_EVERYBODY:
@@ -234,7 +235,8 @@ func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 	return ok && f.UserId == other.User && !(other.IgnoreAutoAccepted && f.ByRule) || audience <= pb.Audience_CONTACTS && (contact(v, other.Caller) != nil || isGuardian(v, other.Caller))
 }
 
-// IsClose reports whether the user has chosen somebody: as a friend, a contact or their guardian.
+// IsClose reports whether the user has explicitly chosen other as a friend, contact or guardian, and has
+// not blocked them.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
 	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !gaveFalseAge(v, other)
 }
@@ -244,13 +246,13 @@ func isGuardian(v entity.Viewer, other entity.Caller) bool {
 	return ok && g.UserId == other.User
 }
 
-// IsFriend reports whether somebody is a friend of the user.
+// IsFriend reports whether other is the user's friend.
 func IsFriend(v entity.Viewer, other entity.Caller) bool {
 	f, ok := Friends.Get(v, pb.FriendKey{User: other.Number})
 	return ok && f.UserId == other.User
 }
 
-// contact returns what the user has saved about somebody, or nil.
+// contact returns the user's saved contact for other, or nil.
 func contact(v entity.Viewer, other entity.Caller) *pb.SavedContact {
 	if c, ok := Contacts.Get(v, pb.SavedContactKey{User: other.Number}); ok && c.UserId == other.User {
 		return c
@@ -262,12 +264,12 @@ func contact(v entity.Viewer, other entity.Caller) *pb.SavedContact {
 type ContactOutcome int
 
 const (
-	ContactAllowed      ContactOutcome = iota // They may.
-	ContactNeedsRequest                       // They may send a request, which the user accepts or declines.
-	ContactIgnored                            // The user hears nothing of it, and the other person does not learn that. So it is for strangers of minors.
+	ContactAllowed      ContactOutcome = iota // The contact is allowed.
+	ContactNeedsRequest                       // The user must accept a request first.
+	ContactIgnored                            // The attempt is silently dropped, as when a stranger contacts a minor.
 )
 
-// DecideContact decides about somebody who wants to reach the user with an act.
+// DecideContact returns the outcome when other tries to contact the user through act.
 func DecideContact(v entity.Viewer, other Requester, act pb.PrivacyAction) ContactOutcome {
 	switch d := May(v, other, act); {
 	case d.Allowed:
@@ -279,8 +281,8 @@ func DecideContact(v entity.Viewer, other Requester, act pb.PrivacyAction) Conta
 	}
 }
 
-// MayIgnoringOverrides reports whether somebody could do something if the user had neither blocked nor
-// excepted them. Whoever was blocked must not notice a difference to this.
+// MayIgnoringOverrides reports whether other could perform act if there were no block or exception.
+// Responses to a blocked user must match this result, so that the block stays undetectable.
 func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.PrivacyAction) bool {
 	return inAudience(v, other, AudienceOf(v, act)) && !gaveFalseAge(v, other.Caller)
 }

@@ -14,24 +14,25 @@ import (
 // is charged to the following days.
 type DailyQuota int
 
-// maxQuotaDebt is how far ahead a daily quota can be used. A row with a later time was written by a wrong clock.
+// maxQuotaDebt limits how far into the future usage can be charged. A later timestamp must come from a
+// wrong clock.
 const maxQuotaDebt = 30 * day
 
-// Exhausted reports whether once more would be too often.
+// Exhausted reports whether one more use would exceed the quota. until is the stored state.
 func (r DailyQuota) Exhausted(now time.Time, until int64) bool {
 	return r.Use(now, until) > now.Add(day).UnixMilli()
 }
 
-// Remaining returns how many more uses there are now.
+// Remaining returns the number of uses that are currently available.
 func (r DailyQuota) Remaining(now time.Time, until int64) int {
 	step := day.Milliseconds() / int64(r)
 	return int(min(int64(r), max(0, (now.Add(day).UnixMilli()-r.Use(now, until)+step)/step)))
 }
 
-// Use returns the time for the row after one more use.
+// Use returns the state to store after one more use.
 func (r DailyQuota) Use(now time.Time, until int64) int64 { return r.UseMany(now, until, 1) }
 
-// UseMany is Use for n uses. A negative n gives them back.
+// UseMany is like Use for n uses. A negative n refunds uses.
 func (r DailyQuota) UseMany(now time.Time, until int64, n int) int64 {
 	latest := now.Add(maxQuotaDebt).UnixMilli()
 	if until < now.UnixMilli() || until > latest {
@@ -40,8 +41,9 @@ func (r DailyQuota) UseMany(now time.Time, until int64, n int) int64 {
 	return min(until+day.Milliseconds()*int64(n)/int64(r), latest)
 }
 
-// SpendQuota runs on a conversation. It takes n from the caller's daily quota of some name, unless that is used up; the
-// call that exceeds it is the last one. An app does what it likes.
+// SpendQuota charges n uses to the caller's named daily quota, and returns false if it was already
+// exhausted. The call that crosses the limit still succeeds, and server keys are exempt. It runs on a
+// conversation.
 func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err error) {
 	if n == 0 || tx.Caller().Key() != "" {
 		return true, nil
@@ -56,13 +58,13 @@ func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err e
 
 var quotaUsage = entity.TableBy[pb.DailyQuotaKey]()
 
-// QuotaUsage runs on a person, and returns the time that their daily quota of some name has stored.
+// QuotaUsage returns the stored state of the named daily quota. It runs on the user's entity.
 func QuotaUsage(v entity.Viewer, name string) (until int64) {
 	row, _ := quotaUsage.Get(v, pb.DailyQuotaKey{Name: name})
 	return row.GetCountsUntil()
 }
 
-// RecordQuotaUsage runs on a person, and takes n from their daily quota of some name.
+// RecordQuotaUsage charges n uses to the named daily quota. It runs on the user's entity.
 func RecordQuotaUsage(tx *entity.Tx, name string, r DailyQuota, n int) {
 	quotaUsage.Put(tx, pb.DailyQuotaKey{Name: name}, &pb.DailyQuota{CountsUntil: r.UseMany(tx.Now(), QuotaUsage(tx, name), n)})
 }

@@ -6,18 +6,18 @@ import (
 	"slices"
 )
 
-// Short lists of a user are tables by what their rows are about, so that each thing is there once. They are sorted by time when they are read.
+// A user's short lists are keyed by item rather than by time, which deduplicates them. The helpers in this
+// file sort them by time on read.
 
 // timedRow is a row with a time in Unix milliseconds.
 type timedRow interface{ GetAt() int64 }
 
-// keyedRow is a row with its key.
 type keyedRow[K any, M timedRow] struct {
 	key K
 	row M
 }
 
-// LatestFirst returns rows by their time.
+// LatestFirst returns rows sorted by time, newest first.
 func LatestFirst[K any, M timedRow](rows iter.Seq2[K, M]) (list []M) {
 	for _, one := range byTime(rows) {
 		list = append(list, one.row)

@@ -7,15 +7,18 @@ import (
 	"kith/actors/pb"
 )
 
-// A feature that ties two people together does two things about wrong ages. After an AgeChanged that is
-// Rechecked, it passes all with whom the user has such a tie to Recheck. Before a RecheckRequest, it ends its
-// ties with those whom FailingRecheck returns, no matter which feature has named them. What only allows something to
-// somebody, such as a contact, needs neither: May lets nobody through who has given a false age to the user.
+// A feature that creates relationships between users must handle age corrections with two hooks:
+//   - After an AgeChanged event with Rechecked set, pass all related users to Recheck.
+//   - Before a RecheckRequest from any feature, end the relationships with the users that FailingRecheck
+//     returns.
+//
+// Rows that only grant permissions, such as contacts, need neither hook, because May denies anyone who
+// gave the user a false age.
 
-// RecheckBatch is the number of people in one request. Each takes up to 30 rows and five tells.
+// RecheckBatch limits the users in one RecheckRequest. Each costs up to 30 rows and 5 tells.
 const RecheckBatch = 25
 
-// Recheck has the ties judged again that somebody, whose age was wrong, has with some people.
+// Recheck reevaluates a user's relationships with the given user IDs after an age correction.
 func Recheck(tx *entity.Tx, whose entity.Ref, people []string) {
 	for some := range slices.Chunk(people, RecheckBatch) {
 		if req := (&pb.RecheckRequest{People: some}); whose == tx.Self() {
@@ -26,9 +29,10 @@ func Recheck(tx *entity.Tx, whose entity.Ref, people []string) {
 	}
 }
 
-// FailingRecheck returns those people of a request who lose a tie with the user that begins with an act. Only a minor
-// parts with anybody: with whoever has falsely claimed to be a minor, and with whoever they have not chosen and would not
-// hear of now. A friend whom a rule has let in counts as none, so the order in which ties end does not matter.
+// FailingRecheck returns the users in req whose relationship with this user, established through act, must
+// end. Only minors lose relationships: with users who posed as minors, and with users who are not close
+// and whose contact attempts would now be ignored. Automatically accepted friendships are disregarded, so
+// the result does not depend on the order in which features end relationships.
 func FailingRecheck(v entity.Viewer, req *pb.RecheckRequest, act pb.PrivacyAction) []string {
 	if !IsMinor(v) || IsErased(v) {
 		return nil

@@ -5,12 +5,12 @@ import (
 	"kith/actors/pb"
 )
 
-// A contact and an exception allow something to a user id, and must end when the person who has it is
-// erased, as must the note that they have given a false age. So for as long as there is one, each of the two has a
-// trace of the other: a tie. No method shows it, and no event says that it has changed.
+// Contacts, privacy exceptions and false-age records refer to a user ID, and must be deleted when that
+// user is erased. While any of them exists, each of the two users stores a DataLocation that points to the
+// other. No method or event exposes this relation.
 
-// SyncRelation must be called after the user's contacts, exceptions or false-age records have changed for the person with a
-// user number. It sends at most one tell.
+// SyncRelation updates the relation with the user numbered other. Call it after changing a contact,
+// exception or false-age record for that user. It sends at most one tell.
 func SyncRelation(tx *entity.Tx, other uint64) {
 	now := grantsPrivilege(tx, other)
 	EditRelation(tx, other, func(tie *pb.DataLocation) {
@@ -33,7 +33,8 @@ func grantsPrivilege(v entity.Viewer, other uint64) bool {
 	return false
 }
 
-// EditRelation changes the user's tie with the person who has a user number.
+// EditRelation applies change to the relation with the user numbered other, and deletes the row if it
+// becomes empty.
 func EditRelation(tx *entity.Tx, other uint64, change func(*pb.DataLocation)) {
 	key := dataLocationKey(refByNumber(tx, other))
 	tie := DataLocations.Edit(tx, key)

@@ -5,9 +5,9 @@ import (
 	"kith/actors/pb"
 )
 
-// Requirements returns what the user has to do before they can use the server. The gateway asks
-// for it when a device connects (Devices.Connect), and not for each request. So a feature that
-// makes a requirement unmet must emit UserRestricted, which disconnects the user.
+// Requirements returns the conditions that the user must meet before using the server. The gateway checks
+// them only when a device connects (Devices.Connect), so a feature that adds an unmet requirement must
+// emit UserRestricted to disconnect the user.
 func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
 	account, _ := Accounts.Get(v)
 	if account.GetSuspendedFor() != "" {
@@ -28,36 +28,37 @@ func Requirements(v entity.Viewer) (unmet []pb.Requirement) {
 	return unmet
 }
 
-// RequireMet returns an error if the user has to do something first. The gateway has said what, unless it has only just come up.
+// RequireMet returns a generic error if the user has an unmet requirement. The gateway normally rejects
+// such calls first with a specific error, unless the requirement is very recent.
 func RequireMet(v entity.Viewer) error {
 	if len(Requirements(v)) > 0 {
-		return entity.Errorf(entity.Denied, "this account is restricted (Devices.Requirements says why)")
+		return errAccountRequirementsUnmet
 	}
 	return nil
 }
 
-// Required says what the user has to do first, or returns "".
-func Required(v entity.Viewer) string {
+// Required returns the error for the user's first unmet requirement, or nil.
+func Required(v entity.Viewer) *entity.Error {
 	unmet := Requirements(v)
 	if len(unmet) == 0 {
-		return ""
+		return nil
 	}
 	switch unmet[0] {
 	case pb.Requirement_BE_REINSTATED:
-		return "this account is suspended"
+		return errAccountSuspended
 	case pb.Requirement_DECLARE_AGE:
-		return "a date of birth is required: call Ages.Declare, or add the birthdate claim to the token"
+		return errAgeDeclarationRequired
 	case pb.Requirement_BE_OLDER:
-		return "you are too young to use this server"
+		return errBelowMinimumAge
 	case pb.Requirement_HAVE_AGE_CHECKED:
-		return "this account is frozen until the people who run this server have checked your age"
+		return errAgeVerificationRequired
 	case pb.Requirement_ACCEPT_TERMS:
-		return "read and accept the terms of this server before you continue"
+		return errTermsNotAccepted
 	case pb.Requirement_HAVE_GUARDIAN:
-		return "a guardian has to allow you to use this server"
+		return errGuardianRequired
 	case pb.Requirement_KEEP_ACCOUNT:
-		return "you have deleted this account, and can still keep it"
+		return errAccountDeletionPending
 	default:
-		return "you do not meet a requirement of this server"
+		return errRequirementNotMet
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Credentials has how the user signs in; the feature signin writes it. Log writes SecurityLog.
+// Credentials is written by the signin feature, and SecurityLog by LogSecurityEvent.
 var (
 	Credentials = entity.OneRow[pb.OwnCredentials]()
 	SecurityLog = entity.TableBy[pb.SecurityEntryKey]()
@@ -21,24 +21,27 @@ var (
 
 const day = 24 * time.Hour
 
-// MaxProbation bounds unusual_sign_in_delay. A wait that ends later began while the clock was ahead.
+// MaxProbation is the maximum of unusual_sign_in_delay. A probation that ends later must have started
+// while the clock was ahead.
 const MaxProbation = 7 * day
 
-// This key is used by the table SecurityLog, whose rows go up to eight hours later.
+// The SecurityLog table's retention option refers to this key by name. Rows are deleted up to 8 hours
+// after they expire.
 var _ = policy.NewDuration("security_log_ttl", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
 	Profiles: map[string]time.Duration{"baba": 89 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1094 * day}, "baba": {30 * day, 89 * day}, "chatters": {30 * day, 364 * day},
 	},
-	About: "is how long people can see their sign-ins, their earlier usernames, and what server keys have done in their name. 180 d; baba promises less than 90 d."})
+	About: "is how long users can see their sign-ins, previous usernames and actions that server keys performed on their " +
+		"behalf. The baba profile promises less than 90 days."})
 
-// LogSecurityEvent adds an entry to the user's security log, unless it has the same one. Without a time, it
-// has happened now.
+// LogSecurityEvent appends e to the user's security log, unless it is a duplicate. e.At defaults to the
+// current time.
 func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 	now := e.At == 0
 	e.At, e.ServerKey = cmp.Or(e.At, tx.Now().UnixMilli()), tx.Caller().Key()
 	key := pb.SecurityEntryKey{Hour: entity.Hour(time.UnixMilli(e.At)), Number: uint64(e.At)}
-	if now { // The entries of one millisecond stay in their order.
+	if now { // Preserve the order of entries within a millisecond.
 		for earlier, same := range SecurityLog.ScanRange(tx, key, pb.SecurityEntryKey{Hour: key.Hour, Number: key.Number + 1}) {
 			if key.Small = earlier.Small + 1; proto.Equal(same, e) {
 				return
@@ -52,26 +55,26 @@ func LogSecurityEvent(tx *entity.Tx, e *pb.SecurityEntry) {
 	}
 }
 
-// Credential returns the user's first credential of a kind, or nil.
+// Credential returns the user's first credential with the given method, or nil.
 func Credential(v entity.Viewer, way pb.Credential_Method) *pb.Credential {
 	own, _ := Credentials.Get(v)
 	return pb.FindCredential(own.GetCredentials(), way, "")
 }
 
-// OnProbation reports whether a device is not trusted yet, after an unusual sign-in. It may be nil.
+// OnProbation reports whether device is still untrusted after an unusual sign-in. device may be nil.
 func OnProbation(v entity.Viewer, device *pb.KnownDevice) bool {
 	left := time.UnixMilli(device.GetTrustedAt()).Sub(v.Now())
 	return left > 0 && left <= MaxProbation
 }
 
-// DeviceOnProbation is OnProbation for the id of a device.
+// DeviceOnProbation is like OnProbation, but looks up the device by ID.
 func DeviceOnProbation(v entity.Viewer, id string) bool {
 	device, _ := KnownDevices.Get(v, pb.KnownDeviceKey{Device: id})
 	return OnProbation(v, device)
 }
 
-// KnownDevices has what is known of how each device has signed in.
+// KnownDevices records how each device signed in.
 var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
 
-// FormatTime returns a time in Unix milliseconds as a refusal says it.
+// FormatTime formats a time in Unix milliseconds for error messages, such as "2026-01-02 15:04 UTC".
 func FormatTime(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }

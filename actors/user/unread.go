@@ -5,25 +5,24 @@ import (
 	"kith/actors/pb"
 )
 
-// spareUnreadReads is the number of the user's own rows that a query may read beside those of a UnreadCounts.
+// spareUnreadReads is the part of a query's read budget that Refresh leaves for other rows.
 const spareUnreadReads = 100
 
 // UnreadCounts caches the unread count of each of a user's dialogs, including archived ones but
 // excluding muted and hidden dialogs and message requests. The zero value is an empty cache.
 type UnreadCounts struct {
-	revision uint64         // of the view in which it was made
-	dialogs  []dialogUnread // by conversation
+	revision uint64         // when the counts were computed
+	dialogs  []dialogUnread // sorted by conversation ID
 }
 
-// dialogUnread is the unread count of one dialog.
 type dialogUnread struct {
 	conversation uint64
 	unread       uint32
 }
 
-// Refresh returns the UnreadCounts of the caller as things are now. It reads the user's own row of each dialog, but asks only
-// the conversations that were written to since t was made: nothing else can change what is unread in them. Like the
-// totals of a list, it has as many dialogs as one query may ask. It also returns how many it has read and asked.
+// Refresh returns the caller's current unread counts, along with the numbers of dialogs read and
+// conversations queried. It queries only conversations that have changed since t was computed. Like the
+// totals of Dialogs.List, it covers only as many dialogs as one query's budget allows.
 func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int) {
 	now = UnreadCounts{revision: v.Revision(), dialogs: make([]dialogUnread, 0, len(t.dialogs))}
 	known, most := t.dialogs, min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
@@ -44,13 +43,13 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 			continue
 		}
 		asked++
-		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: id, Count: true}) // Who is no member has nothing to read.
+		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: id, Count: true}) // Non-members get a count of 0.
 		now.dialogs = append(now.dialogs, dialogUnread{id, seen.GetUnread()})
 	}
 	return now, read, asked
 }
 
-// Total returns the sum.
+// Total returns the number of unread messages across all cached dialogs.
 func (t UnreadCounts) Total() (sum uint64) {
 	for _, d := range t.dialogs {
 		sum += uint64(d.unread)

@@ -11,25 +11,26 @@ import (
 	"kith/actors/policy"
 )
 
-// Accounts has the row that identifies the user.
+// Accounts stores the row that binds the entity to a user ID.
 var Accounts = entity.OneRow[pb.Account]()
 
-// CreateUsers lets people come by themselves.
+// CreateUsers controls whether users can be created without a server key.
 var CreateUsers = policy.NewBool("create_users", true, policy.Setting[bool]{
-	About: "creates a user when they sign up, or first connect with a valid token. false: only a server key creates users (Users.Create)."})
+	About: "creates a user on sign-up or on their first connection with a valid token. If false, users can be created only with" +
+		" a server key (Users.Create)."})
 
-// Claim assigns this entity to a subject, if it has none yet. It returns an error if the
-// entity belongs to another subject with the same number, or if the tenant creates no users.
-// It must be called before anything is stored for a user.
+// Claim binds this entity to the user ID subject, if it is not bound yet. It fails if the entity belongs
+// to a colliding user ID, or if create_users forbids creating the user. Call it before storing anything
+// for a user.
 func Claim(tx *entity.Tx, subject string) error {
 	account, ok := Accounts.Get(tx)
 	switch {
 	case ok && account.UserId == subject:
 		return nil
 	case ok, subject == ErasedID, entity.IsAssistant(subject):
-		return errIDTaken(subject)
+		return errUserIDUnavailable.With(subject)
 	case !CreateUsers.Of(tx) && !tx.Caller().IsTenant():
-		return entity.Errorf(entity.Denied, "there is no user %s", subject)
+		return errUserNotProvisioned.With(subject)
 	}
 	Accounts.Put(tx, &pb.Account{
 		UserId: subject, ClaimedAt: tx.Now().UnixMilli(),
@@ -50,7 +51,7 @@ func SignUp(tx *entity.Tx) bool {
 	return true
 }
 
-// CancelDeletion takes back the deletion of the account, if one waits.
+// CancelDeletion cancels a pending account deletion, if any.
 func CancelDeletion(tx *entity.Tx) {
 	if account := Accounts.Edit(tx); account.LeavesAt != 0 {
 		account.LeavesAt = 0
@@ -64,17 +65,17 @@ func RequireSelf(v entity.Viewer) error {
 	account, ok := Accounts.Get(v)
 	switch me := v.Caller(); {
 	case me.Ref() != v.Self():
-		return entity.Errorf(entity.Denied, "only the user themselves may do that")
+		return errNotAccountOwner
 	case account.GetErasedAt() != 0:
-		return errErased()
+		return errOwnAccountDeleted
 	case ok && account.UserId != me.User:
-		return errIDTaken(me.User)
+		return errUserIDUnavailable.With(me.User)
 	}
 	return nil
 }
 
-// RequireKnown returns an error unless this entity belongs to the user with an id. They need not have come
-// yet: others may have written to them.
+// RequireKnown returns ErrNotFound unless this entity belongs to the user id. The user need not have
+// signed in, since receiving a message also claims the entity.
 func RequireKnown(v entity.Viewer, id string) error {
 	if account, _ := Accounts.Get(v); id == "" || account.GetUserId() != id {
 		return ErrNotFound.With(id)
@@ -82,19 +83,19 @@ func RequireKnown(v entity.Viewer, id string) error {
 	return nil
 }
 
-// RequireOther returns the person with a user id, who need not exist. It returns an error if
-// that is the caller.
+// RequireOther returns the Caller value for a user ID, which need not exist. It fails if the ID is invalid
+// or is the caller's own.
 func RequireOther(v entity.Viewer, id string) (entity.Caller, error) {
 	switch {
 	case !entity.ValidUserID(id):
-		return entity.Caller{}, entity.Errorf(entity.Invalid, "user id: %s", entity.UserIDRule)
+		return entity.Caller{}, entity.ErrInvalidUserID.With("user_id")
 	case id == v.Caller().User:
-		return entity.Caller{}, entity.Errorf(entity.Invalid, "this is your own user id; name somebody else")
+		return entity.Caller{}, errCannotTargetSelf
 	}
 	return v.Person(id), nil
 }
 
-// TakePeople is entity.TakePage for rows about people, of which only the user ids are needed.
+// TakePeople is like entity.TakePage, but returns only the rows' user IDs.
 func TakePeople[K any, M interface {
 	entity.Message
 	GetUserId() string
@@ -106,16 +107,12 @@ func TakePeople[K any, M interface {
 	return ids, cursor
 }
 
-func errIDTaken(subject string) error {
-	return entity.Errorf(entity.Conflict, "the user id %s cannot be used here; choose another", subject)
-}
-
-// Kind has the rules for users. Only they can read it, on all their devices. Its
-// events have no author, because they say what happened to the user.
+// Kind defines the kernel rules for user entities. Only the user's own devices can read the log. Events
+// have no author, because they all describe changes to the user.
 var Kind = entity.KindRules{
 	Number:     entity.SubjectNumber,
 	Channel:    "u:",
-	ShortLived: true, // A device calls its user when it connects, and then not for a long time.
+	ShortLived: true, // A user entity is called when a device connects, and is then mostly idle.
 	ReadScope: func(v *entity.View, viewer entity.Caller) entity.ReadScope {
 		account, _ := Accounts.Get(v)
 		if viewer.Ref() != v.Self() || account.GetUserId() != viewer.User {

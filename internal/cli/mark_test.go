@@ -22,7 +22,7 @@ func TestMark_IsOnlyForOperator(t *testing.T) {
 		{"ann", "verified", "has shown a passport", "", "ann: verified (before: none)\n"},
 		{"ann", "scam", "sells what does not exist", "demo", "ann: scam (before: verified)\n"},
 		{"ann", "holy", "why not", "", "unknown mark"},
-		{"ann", "fake", "", "", "needs a reason"},
+		{"ann", "fake", "", "", "enter a reason"},
 		{"ann", "fake", "why not", "other", "tenant other does not exist"},
 		{"nobody", "fake", "why not", "", "there is no user nobody"},
 	} {

@@ -185,10 +185,10 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 		}, fmt.Sprintf("member 2 has viewed up to %d, but the last event is %d", last+1, last)},
 		{"an admin who is none", func(rows *sim.Model, ref entity.Ref) {
 			put(rows, rowKey(ref, staffTable, entity.Key{}.U64(r.subscribers[0].Number)), &pb.Staff{})
-		}, "is an admin in one table and not in another"},
+		}, "does not match the admin index"},
 		{"an admin who was never there", func(rows *sim.Model, ref entity.Ref) {
 			put(rows, rowKey(ref, staffTable, entity.Key{}.U64(7)), &pb.Staff{})
-		}, "the user 7 is an admin and was never a member"},
+		}, "user 7 is in the admin index, but has no member row"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if found := r.verifyDamaged(c.damage); !strings.Contains(found, c.want) {

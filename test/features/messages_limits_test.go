@@ -113,7 +113,7 @@ func TestMessages_ForwardingTooManyAlbumsGivesAdvice(t *testing.T) {
 		sent := do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: req.ConversationId, Content: &pb.Content{Type: &pb.Content_Album{Album: album}}})
 		req.Seqs = append(req.Seqs, sent.Seq)
 	}
-	if _, refused := s.Try(ann, "Messages.Forward", req); refused == nil || !strings.Contains(refused.Msg, "forward fewer") {
+	if _, refused := s.Try(ann, "Messages.Forward", req); refused == nil || !strings.Contains(refused.Msg, "select fewer") {
 		t.Errorf("she gets %v", refused)
 	}
 	s.forwardTo(ann, req.ConversationId, req.ToConversationId, req.Seqs[:30]...)

@@ -105,61 +105,61 @@ func TestVerify_ReportsInconsistentRows(t *testing.T) {
 	}{
 		{"too many members", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.Members++ })
-		}, "2 members are present, and its row says 3"},
+		}, "found 2 current members, but the stored count is 3"},
 		{"a number beyond the next", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.NextNumber = 2 })
-		}, "is beyond the next number, which is 2"},
-		{"no row that says what it is", func(r verifyFixture) { r.drop(infoTable, nil) }, "it has members and no row that says what it is"},
+		}, "is out of range (next number is 2)"},
+		{"no row that says what it is", func(r verifyFixture) { r.drop(infoTable, nil) }, "members exist, but the conversation row is missing"},
 		{"a member under another's number", func(r verifyFixture) {
 			changeRow(r, memberTable, user("bob"), func(m *pb.Member) { m.UserId = "bobby" })
-		}, "which is another user's"},
+		}, "is stored under the wrong user number"},
 		{"two with a number", func(r verifyFixture) {
 			changeRow(r, memberTable, user("bob"), func(m *pb.Member) { m.Number = 1 })
-		}, "have the number 1"},
-		{"a member without a name", func(r verifyFixture) { r.drop(numberTable, entity.Key{}.U32(2)) }, "member 2 is not found by their number"},
+		}, "share member number 1"},
+		{"a member without a name", func(r verifyFixture) { r.drop(numberTable, entity.Key{}.U32(2)) }, "member 2 is missing or wrong in the member number index"},
 		{"a name without a member", func(r verifyFixture) {
 			r.put(r.team, numberTable, entity.Key{}.U32(9), &pb.MemberNumber{UserId: "nobody"})
-		}, "the number 9 is no member's"},
-		{"present and not", func(r verifyFixture) { r.drop(presentTable, user("bob")) }, "member 2 is present in one table and not, or otherwise, in another"},
+		}, "member number 9 has no member row"},
+		{"present and not", func(r verifyFixture) { r.drop(presentTable, user("bob")) }, "member 2 does not match the current member index"},
 		{"present and otherwise", func(r verifyFixture) {
 			changeRow(r, presentTable, user("bob"), func(p *pb.CurrentMember) { p.From += 7 })
-		}, "member 2 is present in one table and not, or otherwise, in another"},
+		}, "member 2 does not match the current member index"},
 		{"gone and present", func(r verifyFixture) {
 			r.put(r.team, presentTable, user("carol"), &pb.CurrentMember{From: 1})
-		}, "member 3 is present in one table and not, or otherwise, in another"},
+		}, "member 3 does not match the current member index"},
 		{"present and never a member", func(r verifyFixture) {
 			r.put(r.team, presentTable, user("eve"), &pb.CurrentMember{From: 1})
-		}, "is present and was never a member"},
+		}, "is in the current member index, but has no member row"},
 		{"reading on after leaving", func(r verifyFixture) {
 			changeRow(r, memberTable, user("carol"), func(m *pb.Member) { m.Readable[len(m.Readable)-1].Through = 0 })
-		}, "what member 3 may read is not rising, apart and within the log"},
+		}, "member 3 has unsorted, overlapping or out-of-range readable ranges"},
 		{"reading beyond the log", func(r verifyFixture) {
 			changeRow(r, memberTable, user("carol"), func(m *pb.Member) { m.Readable[len(m.Readable)-1].Through = 99 })
-		}, "what member 3 may read is not rising, apart and within the log"},
+		}, "member 3 has unsorted, overlapping or out-of-range readable ranges"},
 		{"reading nothing", func(r verifyFixture) {
 			changeRow(r, memberTable, user("carol"), func(m *pb.Member) { m.Readable = nil })
-		}, "member 3 may read nothing"},
+		}, "member 3 has no readable range"},
 		{"a wrong count of deletions", func(r verifyFixture) {
 			r.rows.Commit([]entity.Write{{Key: rowKey(r.team, hiddenTable, nil), End: rowKey(r.team, hiddenTable+1, nil)}})
-		}, "was deleted by 0 members for themselves, and its count says 1"},
+		}, "is hidden by 0 members, but the stored count is 1"},
 		{"deletions that nobody counted", func(r verifyFixture) {
 			r.rows.Commit([]entity.Write{{Key: rowKey(r.team, hiddenCountTable, nil), End: rowKey(r.team, hiddenCountTable+1, nil)}})
-		}, "was deleted by 1 members for themselves, and nobody counted"},
+		}, "is hidden by 1 members, but has no stored count"},
 		{"a deletion of what is not there", func(r verifyFixture) {
 			r.put(r.team, hiddenTable, entity.Key{}.U32(2).U64(99), &pb.HiddenMessage{})
-		}, "member 2 has deleted the message 99, and one of them does not exist"},
+		}, "member 2 hid message 99, but the member or the message does not exist"},
 		{"reading from later than anybody", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.LatestFrom = 0 })
-		}, "nobody is to read from later than 0"},
+		}, "latest_from 0"},
 		{"dissolved by what was not said", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.DissolvedAt = 99 })
-		}, "it was dissolved by event 99, and its log has"},
+		}, "dissolved at seq 99, but the log ends at"},
 		{"reading on after the dissolution", func(r verifyFixture) {
 			changeRow(r, infoTable, nil, func(c *pb.Conversation) { c.DissolvedAt = 2 })
-		}, "may read what was said after the conversation was dissolved"},
+		}, "has readable ranges past the dissolution"},
 		{"an account of another", func(r verifyFixture) {
 			r.put(entity.User(1, "bob"), accountTable, nil, &pb.Account{UserId: "mallory"})
-		}, "its account is that of mallory, who has another number"},
+		}, "user ID mallory does not match the entity number"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newVerifyFixture(t)

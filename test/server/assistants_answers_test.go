@@ -182,12 +182,12 @@ func TestAssistants_TranslationNeedsQuotedUsersPermission(t *testing.T) {
 		return a.callWithToken(t, a.DeviceToken(t, user, "phone", time.Hour), "Translations.Translate", fmt.Sprintf(`{"conversation_id":%s,"seq":%d,"language":"es"}`, in, seq))
 	}
 	must(t, translates("dan", group, answer.Seq))
-	servertest.WantError(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may repeat")
+	servertest.WantError(t, "for somebody who is blocked", translates("bob", group, answer.Seq), "may quote")
 	answer = a.mention(t, "ann", group, 0, "is my rash dangerous?") // It can repeat only its question.
 	a.callOK(t, "ann", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
 	copied := a.SendText(t, "bob", other, "look") + 1
 	a.forward(t, "bob", group, answer.Seq, other)
-	servertest.WantError(t, "his copy", translates("bob", other, copied), "leave the server")
+	servertest.WantError(t, "his copy", translates("bob", other, copied), "sent to AI or translation services")
 }
 
 func TestAssistants_ForgetAnswerAfterSourceIsProtectedOrGone(t *testing.T) {

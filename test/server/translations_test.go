@@ -150,7 +150,7 @@ func TestTranslations_RequireAccessAndConsent(t *testing.T) {
 	b.ann.call("Messages.Revoke", `{"conversation_id":%s,"seq":%s}`, b.group, revoked)
 	b.bob.call("Messages.Delete", `{"conversation_id":%s,"seqs":[%s]}`, b.group, hidden)
 	b.translate(b.bob, revoked, "es").Want(t, 404, "revoked")
-	b.translate(b.bob, hidden, "es").Want(t, 404, "no message")
+	b.translate(b.bob, hidden, "es").Want(t, 404, "was not found")
 	b.translate(b.bob, once, "es").Want(t, 403, "disappear")
 	b.transcribe(b.bob, stays).Want(t, 400, "not a voice message")
 

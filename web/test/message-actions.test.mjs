@@ -68,7 +68,7 @@ browserTest('a limit is said, and holds back no message', async (fixture) => {
     await ann.row(`Club ${i}`).click({ button: 'right' });
     await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).click();
   }
-  await ann.page.getByText(/at most 5 dialogs can be pinned/i).waitFor();
+  await ann.page.getByText(/pin at most 5 chats/i).waitFor();
   await ann.row('Club 5').click({ button: 'right' });
   await ann.page.getByRole('menuitem', { name: 'Pin', exact: true }).waitFor();
   await ann.page.keyboard.press('Escape');

@@ -215,7 +215,7 @@ browserTest('what was written under a timer is not sent without it, unless its a
   await bob.call('Timers.SetAutoDelete', { conversation_id: talk, seconds: 0 });
   await ann.writes('My PIN is 1234');
   ann.link.restore();
-  await ann.page.getByText('would stay longer').waitFor();
+  await ann.page.getByText('extended or turned off').waitFor();
   await ann.page.getByText('New messages disappear').waitFor({ state: 'detached' });
   await fixture.screenshot(ann, 'timer-changed');
   await ann.chooses('Try again', 'My PIN is 1234');
@@ -243,7 +243,7 @@ browserTest(
     await banner.waitFor({ state: 'detached' });
     await until(true, async () => (await ann.storedData()).includes('[0,86400]'));
     await ann.field.press('Enter');
-    await ann.page.getByText('would stay longer').waitFor();
+    await ann.page.getByText('extended or turned off').waitFor();
     await fixture.screenshot(ann, 'timer-ended');
     await ann.writes('Never mind');
     await until('Never mind', async () => (await bob.dialog(talk)).state.last.body.content.text.text);

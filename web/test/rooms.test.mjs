@@ -69,7 +69,7 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await presses(ann, 'Close');
   await ann.log.getByRole('button', { name: 'Cat' }).click();
   await ann.page.getByRole('menuitem', { name: 'Remove and ban' }).click();
-  await shows(cat, 'an admin has removed you from this room');
+  await shows(cat, 'an admin removed you from this room');
   await shows(bob, '2 here now');
   await fixture.screenshot(cat, 'room-removed');
 

@@ -15,7 +15,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature that lists a user's conversations.
+// Feature implements the Dialogs service.
 var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 	entity.Verify(pb.Kind_USER, check),
 	entity.Query(list),
@@ -37,7 +37,7 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 }}
 
 var maxPinnedDialogs = policy.NewInt("max_pinned_dialogs", 5, policy.Setting[int]{Unit: "dialogs", Min: 0, Max: 100,
-	About: "bounds the number of dialogs that a user can pin to the top of their list. 5, as in Telegram."})
+	About: "limits the number of dialogs that a user can pin to the top of their chat list. The default matches Telegram."})
 
 var (
 	entries = entity.TableBy[pb.DialogEntryKey]()
@@ -50,10 +50,10 @@ func joined(tx *entity.Tx, req *pb.DialogJoinedRequest) (*pb.DialogJoinedRespons
 	}
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	old, _ := user.Dialogs.Get(tx, key)
-	// A join that is not in the log has the seq of the last event. If that event is the one
-	// in which the user left, the join came after it.
+	// A join without its own event carries the log's latest seq. If that equals the seq of the user's
+	// leave event, the join is the more recent of the two.
 	if old.GetSeq() > req.Seq || old.GetSeq() == req.Seq && !old.GetLeft() {
-		return &pb.DialogJoinedResponse{}, nil // The row is already newer.
+		return &pb.DialogJoinedResponse{}, nil // Ignore a stale update.
 	}
 	came := tx.Emit(&pb.DialogJoined{ConversationId: req.ConversationId, PageOf: req.PageOf})
 	user.Dialogs.Put(tx, key, &pb.Dialog{
@@ -63,21 +63,20 @@ func joined(tx *entity.Tx, req *pb.DialogJoinedRequest) (*pb.DialogJoinedRespons
 	return &pb.DialogJoinedResponse{}, nil
 }
 
-// left keeps the row, because a Joined that arrives late is compared with its seq. The
-// settings of the dialog are deleted.
+// left deletes a dialog's settings, but keeps a tombstone so that a delayed Joined is recognized as stale.
 func left(tx *entity.Tx, req *pb.DialogLeftRequest) (*pb.DialogLeftResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	if old, _ := user.Dialogs.Get(tx, key); old.GetSeq() >= req.Seq {
-		return &pb.DialogLeftResponse{}, nil // The row is already newer.
+		return &pb.DialogLeftResponse{}, nil // Ignore a stale update.
 	}
 	remove(tx, req.ConversationId, &pb.Dialog{Seq: req.Seq})
 	return &pb.DialogLeftResponse{}, nil
 }
 
-// remove replaces a dialog by a row that only says that it was left.
+// remove replaces a dialog with the tombstone row.
 func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 	old, known := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id})
 	if old.GetSettings().GetPinned() != 0 {
@@ -90,8 +89,8 @@ func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 	}
 }
 
-// sideChanged updates the dialog of a direct conversation. Devices load one that opens again from the
-// beginning, like a new one.
+// sideChanged updates the dialog of a direct conversation. A reopened dialog is treated as new, so that
+// devices reload it.
 func sideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) (*pb.DialogSideChangedResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
@@ -101,7 +100,7 @@ func sideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) (*pb.DialogSid
 	switch fresh := !known || old.Left; {
 	case req.Unaware:
 		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
-	case old.GetTurn() >= req.Turn: // The row is already newer.
+	case old.GetTurn() >= req.Turn: // Ignore a stale update.
 	case req.Gone:
 		remove(tx, req.ConversationId, &pb.Dialog{Turn: req.Turn})
 	default:
@@ -110,7 +109,7 @@ func sideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) (*pb.DialogSid
 		if fresh {
 			row = &pb.Dialog{JoinedAt: tx.Now().UnixMilli()}
 		}
-		if fresh || req.Side != pb.Side_CLOSED { // A closed side does not hear of somebody new with the same id.
+		if fresh || req.Side != pb.Side_CLOSED { // A closed side must not reveal that the peer's ID was reused.
 			row.Peer = cmp.Or(req.Peer, user.ErasedID)
 		}
 		row.Side, row.Turn, row.Silent = req.Side, req.Turn, req.Silent
@@ -137,8 +136,8 @@ func peerErased(tx *entity.Tx, req *pb.DialogPeerErasedRequest) (*pb.DialogPeerE
 	return &pb.DialogPeerErasedResponse{}, nil
 }
 
-// syncHidden informs the devices that are connected. The others get the same from Sync, which reads
-// it from the conversation.
+// syncHidden notifies connected devices. Offline devices catch up through Sync, which reads the hidden
+// messages from the conversation.
 func syncHidden(tx *entity.Tx, req *pb.SyncHiddenRequest) (*pb.SyncHiddenResponse, error) {
 	if len(req.Seqs) > 0 {
 		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
@@ -152,13 +151,13 @@ func mentioned(tx *entity.Tx, req *pb.DialogMentionRequest) (*pb.DialogMentionRe
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	if !user.HasBlocked(tx, tx.Caller()) { // The author, whose messages in groups stay visible.
+	if !user.HasBlocked(tx, tx.Caller()) { // A blocked author's group messages stay visible, but do not notify.
 		tx.Emit(&pb.Mentioned{ConversationId: req.ConversationId, Seq: req.Seq})
 	}
 	return &pb.DialogMentionResponse{}, nil
 }
 
-// check compares the places of the pinned dialogs in the two tables that have them.
+// check verifies that PinnedDialogs agrees with each dialog's pin position.
 func check(v *entity.View, report func(sentence string)) {
 	row, _ := pinned.Get(v)
 	places := map[uint64]uint32{}
@@ -167,12 +166,12 @@ func check(v *entity.View, report func(sentence string)) {
 	}
 	for key, d := range user.Dialogs.Scan(v, nil) {
 		if d.GetSettings().GetPinned() != places[key.Conversation] {
-			report("the two tables of pinned dialogs have different places for a dialog")
+			report("a dialog's pin position does not match the pinned list")
 		}
 		delete(places, key.Conversation)
 	}
 	if len(places) > 0 {
-		report("a dialog that does not exist is pinned")
+		report("the pinned list contains a missing dialog")
 	}
 	if ids := slices.Sorted(slices.Values(row.GetConversationIds())); len(slices.Compact(ids)) != len(row.GetConversationIds()) {
 		report("a dialog is pinned twice")

@@ -10,18 +10,16 @@ import (
 	"kith/actors/user"
 )
 
-// spareReads is the number of the user's own rows that a page may read in addition to
-// one for each dialog.
+// spareReads is the part of the read budget that is reserved for rows other than dialogs.
 const spareReads = 100
 
 // listEntry is a dialog with its sort keys.
 type listEntry struct {
 	item *pb.DialogItem
-	rank uint32 // its place among the pinned dialogs if they come first; otherwise MaxUint32
+	rank uint32 // pin position if pinned dialogs come first; otherwise MaxUint32
 }
 
-// list reads a few rows of every dialog to order them, and the full state only of the
-// dialogs in the page.
+// list sorts all dialogs by a cheap summary, and loads the full state only for the requested page.
 func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -35,7 +33,7 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 		return nil, err
 	}
 	room := budgetFor(req.People)
-	limit = min(limit, entity.QueryAsks.Of(v)/2/room.asks) // The other half is for the order.
+	limit = min(limit, entity.QueryAsks.Of(v)/2/room.asks) // Reserve half of the query budget for sorting.
 	resp := &pb.ListDialogsResponse{}
 	if req.Totals {
 		resp.Totals = &pb.UnreadTotals{}
@@ -74,9 +72,9 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, from cu
 	}
 }
 
-// loadPartition returns the dialogs after a conversation id, in the order of the list. It returns as
-// many as one request may query, which is all of them for almost every user. If there are
-// more, end is the conversation id of the last one that it read; otherwise it is 0.
+// loadPartition returns the dialogs with a conversation ID greater than after, in list order. It loads as
+// many as the query budget allows, which is almost always all of them. If more remain, end is the last
+// conversation ID read; otherwise it is 0.
 func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, totals *pb.UnreadTotals) (all []listEntry, end uint64) {
 	left := min(entity.QueryAsks.Of(v)-page, entity.StepReads.Of(v)-spareReads)
 	last := after
@@ -96,10 +94,10 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 			l.rank = place
 		}
 		seen, err := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
-		if err != nil { // The user is not, or no longer, a member; the conversation will tell the dialog.
+		if err != nil { // The user is not a member, and the dialog has not been updated yet.
 			seen = &pb.DialogSummaryResponse{}
 		}
-		if asks && seen.At == 0 && !isCorruption(err) { // The other person has not written yet.
+		if asks && seen.At == 0 && !isCorruption(err) { // Hide a request until it contains a message.
 			continue
 		}
 		if asks && totals != nil {
@@ -118,15 +116,14 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 	return all, end
 }
 
-// sortTime returns the time by which a dialog is sorted, given that of its last message.
+// sortTime returns a dialog's sort key. last is the time of its last message.
 func sortTime(v *entity.View, d *pb.Dialog, last int64) int64 {
-	if d.JoinedAt > v.Now().UnixMilli() { // The server's clock was ahead when they joined.
+	if d.JoinedAt > v.Now().UnixMilli() { // The server's clock was ahead when the user joined.
 		return last
 	}
 	return max(d.JoinedAt, last)
 }
 
-// matchesFilter reports whether a request selects a dialog.
 func matchesFilter(req *pb.ListDialogsRequest, d *pb.Dialog) bool {
 	if d.Left || d.Side == pb.Side_ASKED || req.Requests {
 		return !d.Left && req.Requests == (d.Side == pb.Side_ASKED)
@@ -163,17 +160,17 @@ func count(t *pb.UnreadTotals, seen *pb.DialogSummaryResponse, s *pb.DialogSetti
 func stateOf(v *entity.View, req *pb.StateRequest) *pb.StateResponse {
 	resp, err := entity.Ask[*pb.StateResponse](v, req)
 	if err != nil {
-		return &pb.StateResponse{Reset_: req.Since != 0 && isCorruption(err)} // The device must not believe that it has everything.
+		return &pb.StateResponse{Reset_: req.Since != 0 && isCorruption(err)} // Force a reload, since the device may have missed changes.
 	}
 	return resp
 }
 
 func isCorruption(err error) bool { return err != nil && entity.Public(err).Code == entity.Damaged }
 
-// A cursor is the end of a page: the part, and the last dialog in it. If id is 0, the next
-// page begins at the start of the part.
+// A cursor identifies a partition and the last dialog returned from it. If id is 0, the next page starts
+// at the beginning of the partition.
 type cursor struct {
-	part uint64 // The part begins after this conversation.
+	part uint64 // The partition starts after this conversation ID.
 	rank uint32
 	time int64 // Unix milliseconds.
 	id   uint64
@@ -193,7 +190,7 @@ func parseCursor(s string) (cursor, error) {
 	}
 	n, ok := entity.SplitCursor(s, 4)
 	if !ok || n[1] > math.MaxUint32 {
-		return cursor{}, entity.Errorf(entity.Invalid, "the cursor is not one that this list gave")
+		return cursor{}, entity.ErrInvalidCursor
 	}
 	return cursor{n[0], uint32(n[1]), int64(n[2]), n[3]}, nil
 }

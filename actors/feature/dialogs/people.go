@@ -9,21 +9,21 @@ import (
 )
 
 const (
-	// maxPeopleBytes is the part of a page that is reserved for people, if the request wants
-	// them. It is enough for 300 people with names of usual length.
+	// maxPeopleBytes is the space that a page reserves for user cards, if requested. It fits about 300
+	// typical cards.
 	maxPeopleBytes = 32 << 10
 
-	// personAsks is the number of queries for one person: whether both are acquainted in the
-	// group, and in its tribe, and their card.
+	// personAsks is the query cost of one card: acquaintance in the group, acquaintance in its tribe, and
+	// the card itself.
 	personAsks = 3
-	// stateAsks is the number for one dialog: its state, and in a group of a tribe what the tribe denies.
+	// stateAsks is the query cost of one dialog: its state, plus the parent tribe's denials.
 	stateAsks = 2
 )
 
 // pageBudget holds the size limit of a page, and the number of queries per dialog.
 type pageBudget struct {
-	bytes int // for all dialogs together
-	asks  int // for one dialog in the page and the person whom it names
+	bytes int // total for all dialogs
+	asks  int // per dialog, including its user card
 }
 
 func budgetFor(people bool) pageBudget {
@@ -33,10 +33,10 @@ func budgetFor(people bool) pageBudget {
 	return pageBudget{entity.MaxPageBytes, stateAsks}
 }
 
-// peopleIn returns the cards of the people whom dialogs name, beginning with the caller's own.
+// peopleIn returns the caller's card, followed by the cards of the users that dialogs refer to.
 func peopleIn(v *entity.View, dialogs []*pb.DialogItem) (people []*pb.PersonItem) {
 	who := []user.CardQuery{{UserID: v.Caller().User}}
-	known := map[string]bool{"": true, v.Caller().User: true} // The last message has no author if it is not signed.
+	known := map[string]bool{"": true, v.Caller().User: true} // An unsigned message has an empty author.
 	for _, d := range dialogs {
 		one := user.CardQuery{UserID: cmp.Or(d.Peer, d.GetInfo().GetPageOf())}
 		if one.UserID == "" {

@@ -11,8 +11,8 @@ import (
 	"kith/actors/user"
 )
 
-// require returns an error if the caller is not a member of the conversation. This includes a
-// caller with another user id that has the same number.
+// require returns an error unless the caller has a dialog for the conversation. It also rejects a caller
+// whose user number collides with this user's.
 func require(tx *entity.Tx, id uint64) error {
 	d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id})
 	if user.RequireSelf(tx) != nil || !ok || d.Left {
@@ -21,8 +21,8 @@ func require(tx *entity.Tx, id uint64) error {
 	return nil
 }
 
-// change changes the settings of a dialog. The event does not contain them, because they
-// include the text of the draft. Devices get them from List or Sync.
+// change applies how to a dialog's settings and emits DialogChanged. The event omits the settings, to keep
+// draft text out of the log.
 func change(tx *entity.Tx, id uint64, how func(*pb.DialogSettings)) {
 	key := pb.DialogKey{Conversation: id}
 	row := user.Dialogs.Edit(tx, key)
@@ -33,7 +33,7 @@ func change(tx *entity.Tx, id uint64, how func(*pb.DialogSettings)) {
 	before := settings.CloneVT()
 	how(settings)
 	if proto.Equal(before, settings) {
-		return // Nothing changes, so there is no event.
+		return
 	}
 	row.Settings = settings
 	if proto.Equal(settings, &pb.DialogSettings{}) {
@@ -48,19 +48,19 @@ func setPinned(tx *entity.Tx, req *pb.SetPinnedRequest) (*pb.SetPinnedResponse, 
 		return nil, err
 	}
 	if d, _ := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); req.Place > 0 && d.GetSettings().GetHidden() {
-		return nil, entity.Errorf(entity.Denied, "a hidden dialog cannot be pinned")
+		return nil, errHiddenDialogNotPinnable
 	}
 	row, _ := pinned.Get(tx)
 	isPinned := slices.Contains(row.GetConversationIds(), req.ConversationId)
 	if most := maxPinnedDialogs.Of(tx); req.Place > 0 && !isPinned && len(row.GetConversationIds()) >= most {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d dialogs can be pinned", most)
+		return nil, errTooManyPinnedDialogs.With(most)
 	}
 	setPinPosition(tx, req.ConversationId, req.Place)
 	return &pb.SetPinnedResponse{}, nil
 }
 
-// setPinPosition moves a dialog to a place among the pinned dialogs. The first place is 1, and a place
-// after the end means the last one. 0 unpins the dialog.
+// setPinPosition moves a dialog to a 1-based pin position, clamped to the end of the list. Position 0
+// unpins it.
 func setPinPosition(tx *entity.Tx, id uint64, at uint32) {
 	row := pinned.Edit(tx)
 	before := slices.Clone(row.ConversationIds)
@@ -85,7 +85,7 @@ func setMuted(tx *entity.Tx, req *pb.SetMutedRequest) (*pb.SetMutedResponse, err
 	case err != nil:
 		return nil, err
 	case req.Until < 0:
-		return nil, entity.Errorf(entity.Invalid, "until must be a time in Unix milliseconds, or 0")
+		return nil, entity.ErrFieldInvalid.With("until", "must be a time in Unix milliseconds, or 0")
 	}
 	change(tx, req.ConversationId, func(s *pb.DialogSettings) { s.MutedUntil = req.Until })
 	return &pb.SetMutedResponse{}, nil
@@ -99,7 +99,7 @@ func setArchived(tx *entity.Tx, req *pb.SetArchivedRequest) (*pb.SetArchivedResp
 	return &pb.SetArchivedResponse{}, nil
 }
 
-// setHidden also unpins the dialog, because its place would be taken by one that nobody sees.
+// setHidden also unpins the dialog, so that an invisible dialog does not occupy a pin slot.
 func setHidden(tx *entity.Tx, req *pb.SetHiddenRequest) (*pb.SetHiddenResponse, error) {
 	if err := require(tx, req.ConversationId); err != nil {
 		return nil, err
@@ -111,7 +111,6 @@ func setHidden(tx *entity.Tx, req *pb.SetHiddenRequest) (*pb.SetHiddenResponse, 
 	return &pb.SetHiddenResponse{}, nil
 }
 
-// setDraft replaces the draft. The last change wins, no matter which device makes it.
 func setDraft(tx *entity.Tx, req *pb.SetDraftRequest) (*pb.SetDraftResponse, error) {
 	if err := require(tx, req.ConversationId); err != nil {
 		return nil, err
@@ -133,8 +132,6 @@ func setDraft(tx *entity.Tx, req *pb.SetDraftRequest) (*pb.SetDraftResponse, err
 	return &pb.SetDraftResponse{}, nil
 }
 
-// markUnread sets or removes the user's own unread mark. Reading the messages does not remove
-// it: a client does that with another call.
 func markUnread(tx *entity.Tx, req *pb.MarkUnreadRequest) (*pb.MarkUnreadResponse, error) {
 	if err := require(tx, req.ConversationId); err != nil {
 		return nil, err

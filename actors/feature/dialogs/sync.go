@@ -8,18 +8,15 @@ import (
 )
 
 const (
-	// maxScanned is the maximum number of dialogs that are read for one page, whether they
-	// have changed or not.
+	// maxScanned limits the dialogs examined for one page, including unchanged ones.
 	maxScanned = 500
 
-	// defaultEvents is the number of missed events of a dialog that are returned if the
-	// request does not set a number. They fill a screen.
+	// defaultEvents is the default number of missed events per dialog, enough to fill a screen.
 	defaultEvents = 20
 )
 
-// sync misses nothing and repeats nothing, because later commits have larger revisions. The first
-// page stores the revision of the last commit in the token. All pages return only the changes up
-// to this commit, and the next sync begins after it.
+// sync returns each change exactly once. The first page records the current revision in the token, every
+// page returns changes only up to that revision, and the next sync resumes after it.
 func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -33,7 +30,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Revision(): // The token belongs to other data.
+	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Revision(): // The token was issued for a different store.
 		resp.Reset_ = req.Token != ""
 		t = syncToken{incarnation: v.Incarnation()}
 	}
@@ -87,8 +84,8 @@ func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 	}
 }
 
-// dialog returns what has changed in a dialog, or nil if nothing has. It ignores changes in
-// commits after the one that the first page stored; the next sync returns them.
+// dialog returns a dialog's changes, or nil if there are none. Changes after revision s.until are left for
+// the next sync.
 func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 	if d.Left {
 		if s.since == 0 || !s.within(d.Revision) {
@@ -97,7 +94,7 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: d.Peer}, Left: true}
 	}
 	entry := &pb.DialogEntry{}
-	if d.Revision > s.since { // Otherwise the entry is not newer either.
+	if d.Revision > s.since { // An entry is never newer than its dialog row.
 		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
 	}
 	anew := s.within(entry.GetRevision())
@@ -117,7 +114,7 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 	return synced
 }
 
-// within reports whether this sync includes a commit.
+// within reports whether this sync covers revision.
 func (s *syncPage) within(revision uint64) bool { return revision > s.since && revision <= s.until }
 
 func (s *syncPage) changed(id uint64) bool {

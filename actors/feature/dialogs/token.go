@@ -10,23 +10,24 @@ import (
 	"kith/actors/entity"
 )
 
-// syncToken records that a device has all changes up to revision since. Between pages, until is the
-// last revision that the sync includes, and after is the last dialog read.
+// syncToken records that a device has all changes up to revision since. During pagination, until is the
+// last revision that the sync covers, and after is the last dialog read.
 //
-// Clients receive it encrypted, and never the same text twice. Revisions count the commits of the
-// whole server, so on a quiet server they would reveal whether a recipient has blocked the caller.
+// Tokens are encrypted with a fresh salt each time. Revisions count the commits of the whole server, so on
+// a quiet server they would reveal whether a recipient has blocked the caller.
 type syncToken struct {
-	incarnation         uint64 // identifies the data to which the revisions belong
+	incarnation         uint64 // identifies the store that the revisions refer to
 	since, until, after uint64
 }
 
 const (
-	// A sealed token has four encrypted numbers. Before them is the nonce, which also is their check: half salt, half keyed hash.
+	// A sealed token is a nonce followed by four encrypted numbers. The nonce is half salt and half keyed
+	// hash, so it also authenticates the token.
 	numbersBytes = 4 * 8
 	checkBytes   = 16
 )
 
-// seal returns an empty string if the user has no data yet.
+// seal encrypts the token. It returns "" if there is no data yet.
 func (t syncToken) seal(v *entity.View) string {
 	if t.since == 0 && t.until == 0 {
 		return ""
@@ -45,14 +46,15 @@ func checkOf(v *entity.View, salt, numbers []byte) []byte {
 	return append(salt[:len(salt):len(salt)], v.KeyedHash("sync check", v.Caller().User, string(salt), string(numbers))[:checkBytes/2]...)
 }
 
-// openToken returns a token of no data for one that was changed, or made by another store or for another user.
+// openToken decrypts a token. It returns the zero token, which forces a full sync, if s was tampered with
+// or issued for another store or user.
 func openToken(v *entity.View, s string) (syncToken, error) {
-	if _, unsealed := entity.SplitCursor(s, 4); s == "" || unsealed { // Devices may have kept one from before they were sealed.
+	if _, unsealed := entity.SplitCursor(s, 4); s == "" || unsealed { // Devices may still have a token in the old, unencrypted format.
 		return syncToken{}, nil
 	}
 	b, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(b) != checkBytes+numbersBytes {
-		return syncToken{}, entity.Errorf(entity.Invalid, "the token is invalid; use the token of the last response, or none to begin again")
+		return syncToken{}, errInvalidSyncToken
 	}
 	check, numbers := b[:checkBytes], b[checkBytes:]
 	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))

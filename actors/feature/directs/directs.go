@@ -13,7 +13,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of direct conversations.
+// Feature implements the Directs service.
 var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(open),
 	entity.Query(checkAccess),
@@ -46,9 +46,10 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 }}
 
 var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool]{
-	About: "hides from people that somebody does not want to hear from them: they can write, but nobody reads it. false: they get an error, which is the same for all reasons."})
+	About: "hides from senders that a recipient does not accept their messages: sending succeeds, but nothing is delivered. If " +
+		"false, senders get an error that does not reveal the cause."})
 
-// accessRows has what each of the two people has decided about the other.
+// accessRows records whether each user has blocked or declined the other.
 var accessRows = entity.TableBy[pb.DirectAccessKey]()
 
 func accessKey(v entity.Viewer, id string) pb.DirectAccessKey {
@@ -58,10 +59,10 @@ func accessKey(v entity.Viewer, id string) pb.DirectAccessKey {
 func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, error) {
 	me, other := tx.Caller().User, req.UserId
 	if me == other {
-		return nil, entity.Errorf(entity.Invalid, "user_id is your own; a direct conversation needs another person")
+		return nil, errCannotMessageSelf
 	}
 	if access, _ := accessRows.Get(tx, accessKey(tx, me)); access.GetBlocked() {
-		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them to write to them")
+		return nil, errRecipientBlocked
 	}
 	said, err := entity.Ask[*pb.CheckDirectAccessResponse](tx, &pb.CheckDirectAccessRequest{UserId: other, ConversationId: req.ConversationId})
 	if err != nil {
@@ -70,21 +71,21 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	exists := conversation.Info.Has(tx)
 	mine, _ := conversation.Member(tx, me)
 	theirs, _ := conversation.Member(tx, other)
-	meets := mine == nil || theirs == nil // Also if one of them has the id of an erased person.
+	meets := mine == nil || theirs == nil // First contact, which includes the reuse of an erased user's ID.
 	if exists && meets {
 		conversation.Readmit(tx, me, other)
 		mine, _ = conversation.Member(tx, me)
 		theirs, _ = conversation.Member(tx, other)
 	}
-	if exists && (conversation.Of(tx).Type != pb.Conversation_DIRECT || mine == nil || theirs == nil) { // The probability is 1 in 2^52.
-		return nil, entity.Errorf(entity.Conflict, "%s and %s cannot have a direct conversation: its number is already in use", me, other)
+	if exists && (conversation.Of(tx).Type != pb.Conversation_DIRECT || mine == nil || theirs == nil) { // An ID collision, with probability 2^-52.
+		return nil, errDirectIDCollision.With(other)
 	}
 	side := sideOf(tx, other, said)
 	if side == pb.Side_CLOSED && !silentRefusals.Of(tx) {
-		return nil, errRefused()
+		return nil, errCannotMessageUser
 	}
 	if meets && said.TooMany {
-		return nil, entity.Errorf(entity.TooLarge, "you have written to many people who do not know you; try again tomorrow")
+		return nil, errTooManyMessageRequests
 	}
 	resp := &pb.OpenDirectResponse{ConversationId: tx.Self().ID, Opened: !exists}
 	switch {
@@ -101,7 +102,8 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	return resp, conversation.InitDirect(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
 }
 
-// restartAsStrangers treats two people as strangers, although their ids have a conversation.
+// restartAsStrangers treats an existing conversation as a first contact, because one user's ID previously
+// belonged to an erased account.
 func restartAsStrangers(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, asks bool) error {
 	if err := openOwnSide(tx, mine); err != nil {
 		return err
@@ -109,16 +111,8 @@ func restartAsStrangers(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, as
 	return conversation.ResetSide(tx, theirs, side, asks)
 }
 
-func errDeleted() error {
-	return entity.Errorf(entity.NotFound, "this person has deleted their account")
-}
-
-func errRefused() error {
-	return entity.Errorf(entity.Denied, "you cannot write to this person")
-}
-
-// sideOf returns the side that somebody has for the caller. Their answer may be some milliseconds
-// old. If they have blocked or unblocked the caller since then, the access row is newer.
+// sideOf returns the side that other should get. The CheckAccess response may be slightly stale, so a
+// newer block or unblock in the access row overrides it.
 func sideOf(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) pb.Side {
 	access, _ := accessRows.Get(tx, accessKey(tx, other))
 	side := said.Side
@@ -131,8 +125,8 @@ func sideOf(tx *entity.Tx, other string, said *pb.CheckDirectAccessResponse) pb.
 	return side
 }
 
-// reopen opens the caller's side, and that of the other person if it is closed and their rules
-// allow it by now. What is already open is closed only by a block.
+// reopen opens the caller's side, and reopens the peer's side if the peer's privacy rules now allow it. It
+// never closes a side.
 func reopen(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side) error {
 	if conversation.SideOf(tx, mine) != pb.Side_SIDE_UNSPECIFIED || conversation.Of(tx).Silent == mine.Number {
 		if err := openOwnSide(tx, mine); err != nil {
@@ -145,7 +139,7 @@ func reopen(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side) error {
 	return nil
 }
 
-// openOwnSide opens the side of the caller, who has shown that they want the conversation.
+// openOwnSide opens the caller's side and records that the caller has participated.
 func openOwnSide(tx *entity.Tx, me *pb.Member) error {
 	if info := conversation.Info.Edit(tx); info.Silent == me.Number {
 		info.Silent = 0
@@ -154,7 +148,7 @@ func openOwnSide(tx *entity.Tx, me *pb.Member) error {
 	return setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
 }
 
-// setSide opens a side, or asks.
+// setSide sets m's side to open or ASKED. Opening it clears an earlier decline.
 func setSide(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 	key := accessKey(tx, m.UserId)
 	if access := accessRows.Edit(tx, key); side == pb.Side_SIDE_UNSPECIFIED && access.Declined {
@@ -164,16 +158,17 @@ func setSide(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 	return conversation.SetSide(tx, m, side, false)
 }
 
-// checkAccess runs on the other person. It asks for a shared conversation only if that can matter.
+// checkAccess runs on the recipient. It checks for a shared conversation only if that could change the
+// result.
 func checkAccess(v *entity.View, req *pb.CheckDirectAccessRequest) (*pb.CheckDirectAccessResponse, error) {
 	if user.IsErased(v) || req.UserId == user.ErasedID {
-		return nil, errDeleted()
+		return nil, errRecipientDeleted
 	}
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.CheckDirectAccessResponse{}, nil
 	}
-	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // They could not keep the dialog.
-		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
+	if entity.IsAssistant(req.UserId) || !user.CreateUsers.Of(v) && !user.Accounts.Has(v) { // There is no account to store the dialog in.
+		return nil, user.ErrNotFound.With(req.UserId)
 	}
 	who := user.Requester{Caller: v.Caller()}
 	side, asks := sideFor(v, who)
@@ -190,8 +185,8 @@ func checkAccess(v *entity.View, req *pb.CheckDirectAccessRequest) (*pb.CheckDir
 	return resp, err
 }
 
-// sideFor returns the user's side for somebody, and whether the user has to accept them first.
-// For somebody whom the user ignores, the latter is as if they did not.
+// sideFor returns the user's side toward who, and whether a message request is required. asks ignores
+// blocks and per-user exceptions, so that the requester cannot detect them.
 func sideFor(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
 	switch user.DecideContact(v, who, pb.PrivacyAction_SEND_MESSAGE) {
 	case user.ContactAllowed:
@@ -223,13 +218,12 @@ func tellPair(tx *entity.Tx, id string, blocked bool) {
 	})
 }
 
-// setBlocked runs on the conversation of the two, whether it exists or not. The caller has blocked or
-// unblocked the other person.
+// setBlocked applies the caller's block or unblock to the direct conversation, which may not exist yet.
 func setBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) (*pb.SetDirectBlockedResponse, error) {
 	key := accessKey(tx, tx.Caller().User)
 	access := accessRows.Edit(tx, key)
 	if access.Seq >= req.Seq {
-		return &pb.SetDirectBlockedResponse{}, nil // The row is already newer.
+		return &pb.SetDirectBlockedResponse{}, nil // Ignore a stale update.
 	}
 	access.Blocked, access.Seq, access.Side = req.Blocked, req.Seq, req.Side
 	accessRows.Put(tx, key, access)
@@ -240,7 +234,7 @@ func setBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) (*pb.SetDirectBl
 		return &pb.SetDirectBlockedResponse{}, nil
 	case req.Blocked:
 		return &pb.SetDirectBlockedResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, asked)
-	case !asked && len(me.Readable) > 0: // They had accepted this person.
+	case !asked && len(me.Readable) > 0: // The caller had accepted the conversation before the block.
 		return &pb.SetDirectBlockedResponse{}, setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
 	case req.Side == pb.Side_CLOSED || req.Side == pb.Side_ASKED && access.Declined:
 		return &pb.SetDirectBlockedResponse{}, nil

@@ -7,7 +7,7 @@ import (
 	"kith/actors/user"
 )
 
-// reviewBatch is the number of dialogs that one Step looks at.
+// reviewBatch limits the dialogs that one Step checks.
 const reviewBatch = 100
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
@@ -17,7 +17,7 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 	return err
 }
 
-// review names the people with whom the user has a conversation.
+// review submits the peers of the user's direct conversations for a privacy recheck.
 func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
@@ -36,7 +36,7 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 	return &pb.ReviewDirectsResponse{}, nil
 }
 
-// beforeRecheck closes conversations that the user has never answered.
+// beforeRecheck closes unanswered conversations with peers who may no longer message the user.
 func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_SEND_MESSAGE) {

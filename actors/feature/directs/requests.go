@@ -11,15 +11,16 @@ import (
 )
 
 var maxRequestMessages = policy.NewInt("max_request_messages", 3, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
-	About: "bounds the messages that somebody can send to a person who has not accepted their request. 3: enough to say who they are and what they want."})
+	About: "limits the number of messages that a user can send before their message request is accepted. The default is enough " +
+		"for an introduction."})
 
 var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{Unit: "people", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
-	About:    "bounds the strangers whom somebody can ask in a day, for a direct conversation or to follow them. 50: more than anybody meets."})
+	About:    "limits the number of message requests and follow requests that a user can send to strangers per day."})
 
 var requestsMade = entity.OneRow[pb.RequestQuota]()
 
-// mayRequest and beforeDialogSideChanged run on the person who asks. An app brings together whom it likes.
+// mayRequest runs on the requester. Calls with a server key are exempt from the quota.
 func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse, error) {
 	made, _ := requestsMade.Get(v)
 	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.DailyQuota(maxRequests.Of(v)).Exhausted(v.Now(), made.GetCountsUntil())}, nil
@@ -48,11 +49,11 @@ func spend(tx *entity.Tx) {
 	}
 }
 
-// require returns the caller's row in a direct conversation, whatever their side is.
+// require returns the caller's member row in a direct conversation, even if their side is closed.
 func require(tx *entity.Tx) (*pb.Member, error) {
 	me, err := conversation.RequireReader(tx)
 	if err == nil && conversation.Of(tx).GetType() != pb.Conversation_DIRECT {
-		return nil, entity.Errorf(entity.Invalid, "this is not a direct conversation")
+		return nil, errNotDirectChat
 	}
 	return me, err
 }
@@ -67,7 +68,7 @@ func accept(tx *entity.Tx, _ *pb.AcceptDirectRequest) (*pb.AcceptDirectResponse,
 	return &pb.AcceptDirectResponse{}, acceptImplicitly(tx)
 }
 
-// acceptImplicitly lets a caller take part who was asked or has been silent. Otherwise it does nothing.
+// acceptImplicitly opens the caller's side if they have a pending request or have not participated yet.
 func acceptImplicitly(tx *entity.Tx) error {
 	info := conversation.Of(tx)
 	if info.GetAsked() == 0 && info.GetSilent() == 0 {
@@ -79,19 +80,16 @@ func acceptImplicitly(tx *entity.Tx) error {
 	return nil
 }
 
-// acceptsRequest accepts a request before a command that the other person can notice.
+// acceptsRequest accepts a pending message request before a command whose effect the peer can see.
 func acceptsRequest[Req proto.Message](tx *entity.Tx, _ Req) error { return acceptImplicitly(tx) }
 
-// requiresAccepted is acceptsRequest for a command of which people do not expect that it accepts a request.
+// requiresAccepted rejects a command while a message request is pending. It guards commands that users
+// would not expect to accept the request.
 func requiresAccepted[Req proto.Message](tx *entity.Tx, _ Req) error {
 	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.HasPendingRequest(tx, me) {
-		return errNotAccepted()
+		return errMessageRequestPending
 	}
 	return acceptImplicitly(tx)
-}
-
-func errNotAccepted() error {
-	return entity.Errorf(entity.Denied, "accept or decline this request first")
 }
 
 func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectResponse, error) {
@@ -101,7 +99,7 @@ func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectRespon
 	}
 	switch conversation.SideOf(tx, me) {
 	case pb.Side_SIDE_UNSPECIFIED:
-		return nil, entity.Errorf(entity.Denied, "this conversation is not a request: block the other person if you do not want to hear from them")
+		return nil, errNotMessageRequest
 	case pb.Side_ASKED:
 		key := accessKey(tx, me.UserId)
 		access := accessRows.Edit(tx, key)
@@ -122,15 +120,15 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 	case err != nil:
 		return nil, err
 	case conversation.HasPendingRequest(tx, me):
-		return nil, errNotAccepted()
-	case !conversation.Clearable(tx.Policy()) && conversation.Of(tx).Assistant == "": // An assistant has nothing to lose.
-		return nil, entity.Errorf(entity.Denied, "a conversation cannot be cleared for both people here; you can delete messages for yourself")
+		return nil, errMessageRequestPending
+	case !conversation.Clearable(tx.Policy()) && conversation.Of(tx).Assistant == "": // Chats with an assistant can always be cleared.
+		return nil, errClearHistoryDisabled
 	}
 	return &pb.ClearDirectResponse{Seq: conversation.Clear(tx, me)}, nil
 }
 
-// onMessageSent runs for each message of every conversation, so it first looks only at the conversation's
-// own row, which sending has read before.
+// onMessageSent enforces the rules for message requests. It runs for every message in every conversation,
+// so its fast path uses only the conversation row, which is already loaded.
 func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	info := conversation.Of(tx)
 	if info.GetType() != pb.Conversation_DIRECT || info.Asked == 0 && info.Silent == 0 && info.Members == 2 {
@@ -141,16 +139,16 @@ func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 		conversation.AnnounceRequest(tx)
 	}
 	switch most := maxRequestMessages.Of(tx); {
-	case !here: // The server itself sends it.
+	case !here: // The server is the sender.
 		return nil
 	case info.Asked == me.Number:
 		return acceptImplicitly(tx)
 	case info.Erased > 0 && conversation.Peer(tx, me) == nil:
-		return errDeleted()
+		return errRecipientDeleted
 	case info.Members < 2 && !silentRefusals.Of(tx):
-		return errRefused()
+		return errCannotMessageUser
 	case info.Asked != 0 && tx.Head().Ordinal > info.AskedOrdinal+uint64(most):
-		return entity.Errorf(entity.Denied, "you can send %d messages until this person accepts your request", most)
+		return errMessageRequestLimitReached.With(most)
 	case info.Silent == me.Number:
 		return openOwnSide(tx, me)
 	}

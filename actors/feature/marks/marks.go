@@ -8,7 +8,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the marks of people.
+// Feature implements the Marks service.
 var Feature = entity.Feature{Name: "marks", Parts: []entity.Part{
 	entity.Command(set),
 }}
@@ -18,7 +18,7 @@ func set(tx *entity.Tx, req *pb.SetMarkRequest) (*pb.SetMarkResponse, error) {
 		return nil, err
 	}
 	if pb.Mark_name[int32(req.Mark)] == "" {
-		return nil, entity.Errorf(entity.Invalid, "there is no mark %d", req.Mark)
+		return nil, entity.ErrFieldInvalid.With("mark", "must be VERIFIED, STAFF, SCAM, FAKE or MARK_UNSPECIFIED")
 	}
 	if err := user.ValidateReason(req.Reason); err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func set(tx *entity.Tx, req *pb.SetMarkRequest) (*pb.SetMarkResponse, error) {
 	old, _ := user.Marks.Get(tx)
 	resp := &pb.SetMarkResponse{Before: old.GetMark()}
 	if old.GetMark() == req.Mark && old.GetReason() == req.Reason || old == nil && req.Mark == pb.Mark_MARK_UNSPECIFIED {
-		return resp, nil // Nothing changes, so there is no event.
+		return resp, nil
 	}
 	user.Marks.Put(tx, &pb.PersonMark{Mark: req.Mark, Reason: req.Reason, At: tx.Now().UnixMilli()})
 	if old.GetMark() != req.Mark {

@@ -13,39 +13,39 @@ import (
 )
 
 var maxForwards = policy.NewInt("max_forwards", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 100,
-	About: "bounds the number of messages that one request can forward. 100, as in Telegram."})
+	About: "limits the number of messages that one request can forward. The default matches Telegram."})
 
 var maxForwarded = policy.NewInt("max_forwards_per_day", 2000, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
-	About:    "bounds the copies that somebody makes in a day by forwarding; the call that exceeds it is the last one. They can all have to be revoked at once. 2,000: a hundred messages to twenty chats."})
+	About: "limits the number of messages that a user can forward per day, because all copies may need to be revoked at once. " +
+		"The call that crosses the limit still succeeds. The default allows 100 messages to each of 20 chats."})
 
-// A forwarded message is a copy of what the sender sees, with the author and time of the
-// original. The readers of the copy may not be members of the conversation of the original.
-// They neither see which conversation it is, nor what happens there later.
+// A forwarded message is a snapshot of what the sender sees, with the original's author and time.
+// Recipients learn neither the source conversation nor any later edits.
 //
-// The conversation of the original stores where all copies are, including copies of copies.
-// When the original is revoked or expires, all copies are revoked, because a message that
-// expires must not stay only because somebody has forwarded it. When a copy is revoked, the
-// original and the other copies stay. The copies also stay when somebody deletes the original
-// for themselves, even if nobody else had it any more.
+// The source conversation tracks every copy, including copies of copies. When the original is revoked or
+// expires, all copies are revoked, so forwarding cannot extend a message's lifetime. Revoking a copy
+// affects only that copy. Deleting the original for oneself never affects copies, even if every member
+// does so.
 
 const (
-	// maxCopies is how often one person can forward a message, including copies of it. When
-	// the message is revoked, each copy may cost a tell, and a Step in its conversation.
+	// maxCopies limits how often one user can forward a message or its copies. Revoking the original can
+	// cost a tell and a Step per copy.
 	maxCopies = 100
 
-	// maxForwardBytes is the maximum size of all messages in one request, which are in
-	// memory twice while they are forwarded. It is enough for 100 messages of 2.5 KiB.
+	// maxForwardBytes limits the total size of the messages in one request, which are held in memory
+	// twice. It allows 100 messages of 2.5 KiB.
 	maxForwardBytes = 256 << 10
 
-	// maxForwardFiles bounds their files. Each can cost two tells.
+	// maxForwardFiles limits the files in one request. Each file can cost two tells.
 	maxForwardFiles = 300
 
-	// revokeCopiesBatch is the number of copies after which a Step looks for no more to revoke. With maxCopies
-	// more, and one to continue, this needs 900 tells at most, which every policy allows.
+	// revokeCopiesBatch is the number of copies at which a Step stops collecting more to revoke. With the
+	// last row's overshoot (under maxCopies) and the continuation, a Step sends at most 900 tells, which
+	// every policy allows.
 	revokeCopiesBatch = 800
 
-	// scanBatch is the number of rows with copies that one Step looks at.
+	// scanBatch limits the ForwardedCopies rows that one Step reads.
 	scanBatch = 200
 )
 
@@ -64,7 +64,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		return nil, err
 	}
 	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
-		return nil, cmp.Or[error](err, entity.Errorf(entity.TooLarge, "you have forwarded many messages today; try again tomorrow"))
+		return nil, cmp.Or[error](err, errDailyForwardLimitReached)
 	}
 	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.RecordCopiesRequest{}
@@ -89,7 +89,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	return resp, nil
 }
 
-// fetchOriginals gets the messages from their conversation, which may be this one.
+// fetchOriginals reads the messages from the source conversation, which may also be the destination.
 func fetchOriginals(tx *entity.Tx, req *pb.ReadForForwardRequest) (*pb.ReadForForwardResponse, error) {
 	if req.ConversationId == tx.Self().ID {
 		return readForForward(tx, req)
@@ -97,7 +97,7 @@ func fetchOriginals(tx *entity.Tx, req *pb.ReadForForwardRequest) (*pb.ReadForFo
 	return entity.Ask[*pb.ReadForForwardResponse](tx, req)
 }
 
-// attributableAuthors returns those authors of the messages who let the caller name them.
+// attributableAuthors returns the authors who allow their name on the caller's forwarded copies.
 func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
 	named = append(named, tx.Caller().User)
 	var each []*pb.MayAttributeRequest
@@ -117,7 +117,7 @@ func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named 
 
 func isProtected(v *entity.View, req *pb.IsProtectedRequest) (*pb.IsProtectedResponse, error) {
 	me, err := conversation.RequireReader(v)
-	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
+	if err != nil && !conversation.HasPosts(v) { // Threads also call this for non-members who can read the post.
 		return nil, err
 	}
 	resp := &pb.IsProtectedResponse{Yes: conversation.ProtectionApplies(v, me, req.Seq)}
@@ -127,7 +127,7 @@ func isProtected(v *entity.View, req *pb.IsProtectedRequest) (*pb.IsProtectedRes
 	return resp, nil
 }
 
-// mayAttribute runs on the author.
+// mayAttribute runs on the original author's entity.
 func mayAttribute(v *entity.View, _ *pb.MayAttributeRequest) (*pb.MayAttributeResponse, error) {
 	other := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
 	return &pb.MayAttributeResponse{Yes: user.May(v, other, pb.PrivacyAction_CREDIT).Allowed}, nil
@@ -142,9 +142,9 @@ func readForForward(v entity.Viewer, req *pb.ReadForForwardRequest) (*pb.ReadFor
 	}
 	switch most := maxForwards.Of(v); {
 	case len(req.Seqs) == 0:
-		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the messages to forward")
+		return nil, entity.ErrFieldRequired.With("seqs")
 	case len(req.Seqs) > most:
-		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be forwarded at a time", most)
+		return nil, errTooManyForwardedMessages.With(most)
 	}
 	lent, scope, files := &pb.ReadForForwardResponse{}, v.ReadScope(v.Caller()), 0
 	for _, seq := range req.Seqs {
@@ -155,17 +155,16 @@ func readForForward(v entity.Viewer, req *pb.ReadForForwardRequest) (*pb.ReadFor
 		lent.Messages, files = append(lent.Messages, message), files+len(conversation.Files(message.Content))
 	}
 	if files > maxForwardFiles {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d files can be forwarded at a time: forward fewer messages", maxForwardFiles)
+		return nil, errTooManyForwardedFiles.With(maxForwardFiles)
 	}
 	if lent.SizeVT() > maxForwardBytes {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d KiB can be forwarded at a time: forward fewer messages", maxForwardBytes>>10)
+		return nil, errForwardTooLarge.With(maxForwardBytes >> 10)
 	}
 	return lent, nil
 }
 
-// copyOf returns a message as the caller forwards it. If the message is itself a copy, only
-// the conversation of the original can count how often the caller has forwarded it.
-// recordCopies enforces the limit there.
+// copyOf returns the message at seq, prepared for forwarding. If the message is itself a copy, maxCopies
+// is enforced later by recordCopies, in the original's conversation.
 func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedMessage, error) {
 	message, sent, err := conversation.MessageWithin(v, seq, scope)
 	if err != nil {
@@ -176,16 +175,16 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(seq)
 	case conversation.IsStubbed(v, seq) || sent.Content.GetPost() != nil:
-		return nil, entity.Errorf(entity.Denied, "this cannot be forwarded: share the post, so that only its readers see it")
+		return nil, errPostNotForwardable
 	case wasCleared(v, seq):
-		return nil, entity.Errorf(entity.Denied, "message %d cannot be forwarded, because the other person has deleted the chat", seq)
+		return nil, errClearedMessageNotForwardable.With(seq)
 	case sent.Content == nil:
-		return nil, entity.Errorf(entity.NotFound, "message %d was edited while you were not a member", seq)
+		return nil, errMessageEditedWhileAbsent.With(seq)
 	case len(made.GetCopies()) >= maxCopies:
-		return nil, entity.Errorf(entity.TooLarge, "one person can forward a message at most %d times", maxCopies)
+		return nil, errMessageForwardedTooOften.With(maxCopies)
 	}
 	if _, err := conversation.RequireFileAccess(v); err != nil && len(conversation.Files(sent.Content)) > 0 {
-		return nil, err // They could fetch them from the copy.
+		return nil, err // Otherwise a removed member could download the files from the copy.
 	}
 	lent := &pb.ForwardedMessage{
 		ConversationId: v.Self().ID, Seq: seq, Content: sent.Content, Generated: sent.Generated.CloneVT(),
@@ -195,8 +194,8 @@ func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedM
 		lent.ConversationId, lent.Seq, lent.Forwarded = from.ConversationId, from.Seq, sent.Forwarded
 	}
 	if lent.Generated != nil {
-		lent.Generated.More = false // The rest stays with the original.
-		lent.Generated.Care = false // It is about the question.
+		lent.Generated.More = false // The full text is available only from the original.
+		lent.Generated.Care = false // The flag describes the question, which is not forwarded.
 	}
 	return lent, nil
 }
@@ -214,9 +213,9 @@ func tellConversation(tx *entity.Tx, conversationID uint64, req entity.Message) 
 	}
 }
 
-// recordCopies runs in the conversation of the originals, and stores where the new copies are. The
-// caller is the person who made them, who may not be a member here. If an original no
-// longer exists, or the caller has forwarded it too often, its copy is revoked.
+// recordCopies runs in the source conversation and stores the locations of new copies. The caller is the
+// forwarding user, who need not be a member. A copy is revoked if its original no longer exists or the
+// caller has reached maxCopies.
 func recordCopies(tx *entity.Tx, req *pb.RecordCopiesRequest) (*pb.RecordCopiesResponse, error) {
 	var refused []*pb.ForwardedCopy
 	for i, seq := range req.Seqs {
@@ -231,7 +230,8 @@ func recordCopies(tx *entity.Tx, req *pb.RecordCopiesRequest) (*pb.RecordCopiesR
 	return &pb.RecordCopiesResponse{}, nil
 }
 
-// retractCopies has copies taken back, with as few tells as possible: those for one conversation go one at a time.
+// retractCopies revokes the given copies, or anonymizes them if onlyName is set. It batches them by
+// conversation, because tells to the same conversation are delivered sequentially.
 func retractCopies(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
 	in := map[uint64][]uint64{}
 	for _, made := range all {
@@ -253,14 +253,15 @@ func mayHaveCopies(tx *entity.Tx, seq uint64) bool {
 	return conversation.MessageExists(tx, seq) && !conversation.IsRestrictedPost(tx, seq) || tx.Event(seq) != nil && conversation.WasDeletedByAll(tx, seq)
 }
 
-// wasCleared is for a message that is still there. Somebody with a closed side has kept it, and its author cannot reach it.
+// wasCleared reports whether a stored message was cleared by one user and survives only for a peer whose
+// side was closed. The user who cleared it can no longer revoke it.
 func wasCleared(v entity.Viewer, seq uint64) bool {
 	row, ok := ended.Get(v)
 	return ok && row.From <= seq && seq <= row.Through
 }
 
-// revokeCopies runs in the conversation of some copies, and revokes them. The events do not name
-// the person who revoked the original, because they may not be a member here.
+// revokeCopies runs in the conversation that contains the copies. Its events are anonymous, because the
+// user who revoked the original may not be a member.
 func revokeCopies(tx *entity.Tx, req *pb.RevokeCopiesRequest) (*pb.RevokeCopiesResponse, error) {
 	for _, seq := range req.Seqs {
 		switch {
@@ -285,7 +286,7 @@ func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return nil
 }
 
-// onPostChanged takes back the copies of a post that is for fewer people now.
+// onPostChanged revokes a post's forwarded copies when its audience is restricted.
 func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	if conversation.IsRestrictedPost(tx, changed.Seq) {
 		revokeAllCopies(tx, changed.Seq, changed.Seq)
@@ -293,7 +294,8 @@ func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	return nil
 }
 
-// onMessagesExpired takes back all copies, also of what somebody with a closed side keeps. Otherwise a block would make them last for ever.
+// onMessagesExpired revokes the copies of all messages in the range, including messages that a closed side
+// retains. Otherwise a block would keep those copies alive forever.
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if deleted := conversation.FirstDeleted(tx, gone); deleted > gone.From {
 		row := ended.Edit(tx)
@@ -305,7 +307,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// revokeAllCopies begins to revoke the copies of a range of messages, if there are any.
+// revokeAllCopies starts revoking the copies of a range of messages in the background.
 func revokeAllCopies(tx *entity.Tx, from, through uint64) {
 	for key := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: from}, pb.ForwardedCopiesKey{Seq: through + 1}) {
 		tx.Continue(&pb.RevokeCopiesPageRequest{From: key.Seq, Through: through})
@@ -328,8 +330,8 @@ func revokeCopiesPage(tx *entity.Tx, req *pb.RevokeCopiesPageRequest) (*pb.Revok
 	return &pb.RevokeCopiesPageResponse{}, nil
 }
 
-// beforeForgetPerson looks for copies of an erased person's messages. They name their author, and may have
-// outlived their original.
+// beforeForgetPerson starts cleaning up forwarded copies of an erased user's messages. Copies contain the
+// author's ID and can outlive the original.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
 		if copies.Any(tx, nil) {
@@ -346,7 +348,7 @@ func eraseCopiesPage(tx *entity.Tx, req *pb.EraseCopiesPageRequest) (*pb.EraseCo
 		if theirs, _ := tx.MessagesBy(req.Member, key.Seq, key.Seq, 1); theirs != nil {
 			found = append(found, row.Copies...)
 			if conversation.EraseMessages.Of(tx) {
-				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.
+				copies.Delete(tx, key) // Avoid retracting the copies again when the original is revoked.
 			}
 		}
 		if looked++; looked == scanBatch || len(found) >= revokeCopiesBatch {

@@ -8,8 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// defaultPage is the number of messages in a page if the request does not set a limit.
-// They fill a few screens.
+// defaultPage is the default number of messages per page, enough for a few screens.
 const defaultPage = 50
 
 func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
@@ -44,9 +43,9 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 	return resp, nil
 }
 
-// firstSince returns the seq of the first message that was sent at or after a time and that
-// the caller may see, or 0 if there is none. The time is in Unix milliseconds. After a page of hidden
-// messages it returns the last of those.
+// firstSince returns the seq of the first visible message sent at or after at (Unix milliseconds), or 0 if
+// there is none. To bound its work, it stops after a page of hidden messages and returns the last hidden
+// seq.
 func firstSince(v *entity.View, at int64) (seq uint64) {
 	scope, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
 	for _, in := range scope.Intervals {
@@ -69,12 +68,12 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 	return seq
 }
 
-// readBefore reads backwards, beginning below seq. It reads only the intervals that the caller may
-// read, so the rest of the log costs nothing.
+// readBefore returns the page of messages before seq, and whether there are more. It scans only the
+// caller's readable intervals.
 func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
-	above := uint64(0) // The start of the interval above, or 0 if there is none.
+	above := uint64(0) // start of the next higher interval, or 0
 	for _, in := range slices.Backward(p.scope.Intervals) {
 		if in.From >= seq {
 			above = in.From
@@ -98,8 +97,8 @@ func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool
 	return p.events, p.more
 }
 
-// readAfter reads forwards, beginning above seq, in the same way. It does not show the caller
-// whether the log continues after their last interval.
+// readAfter is like readBefore for the messages after seq. It does not reveal whether the log continues
+// past the caller's last interval.
 func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
@@ -122,12 +121,12 @@ func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool)
 type page struct {
 	view  *entity.View
 	scope entity.ReadScope
-	limit int // number of messages that may still be read, including those not shown
-	bytes int // number of bytes that may still be added
+	limit int // remaining messages to read, including hidden ones
+	bytes int // remaining size budget
 
 	events        []*pb.Event
-	more          bool   // something did not fit
-	from, through uint64 // the hole that is not yet added, or 0 if there is none
+	more          bool   // the page filled up before the scan ended
+	from, through uint64 // the pending hole, or 0
 }
 
 // add adds a message, and reports whether the page had room for it.

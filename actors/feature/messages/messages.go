@@ -14,7 +14,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is the messages feature.
+// Feature implements the Messages service.
 var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Kind(pb.Kind_CONVERSATION, conversation.Kind),
 	entity.Verify(pb.Kind_CONVERSATION, conversation.Check),
@@ -57,7 +57,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	return &pb.SendResponse{Seq: seq, At: tx.Now().UnixMilli()}, err
 }
 
-// reply makes a message a reply to another one.
+// reply validates to and sets the reply fields of message.
 func reply(tx *entity.Tx, message *pb.MessageSent, to *pb.Reply) error {
 	if to.GetSeq() == 0 {
 		return nil
@@ -82,15 +82,15 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	case err != nil:
 		return nil, err
 	case !conversation.IsAuthor(tx, message) || sent.System:
-		return nil, entity.Errorf(entity.Denied, "only the author of a message can edit it")
+		return nil, errEditRequiresAuthor
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case sent.Forwarded != nil:
-		return nil, entity.Errorf(entity.Denied, "a forwarded message cannot be edited, because it has the words of its original author")
+		return nil, errForwardedMessageNotEditable
 	case !conversation.Sendable(tx, sent.Content):
-		return nil, entity.Errorf(entity.Denied, "this message cannot be edited; revoke it and create a new one")
+		return nil, errMessageNotEditable
 	}
-	if err := requireWithinWindow(tx, message, conversation.EditWindow.Of(tx), "edited"); err != nil {
+	if err := checkEditWindow(tx, message, conversation.EditWindow.Of(tx)); err != nil {
 		return nil, err
 	}
 	content, err := conversation.AcceptContent(tx, req.Content, sent.Content)
@@ -113,15 +113,15 @@ func revoke(tx *entity.Tx, req *pb.RevokeRequest) (*pb.RevokeResponse, error) {
 		return nil, err
 	}
 	if sent.Revoked {
-		return &pb.RevokeResponse{}, nil // It was revoked earlier.
+		return &pb.RevokeResponse{}, nil
 	}
 	conversation.AuditMessage(tx, message, sent, nil)
 	tx.Rewrite(req.Seq, &pb.MessageSent{Revoked: true})
 	return &pb.RevokeResponse{Seq: tx.Emit(&pb.MessageRevoked{Seq: req.Seq})}, nil
 }
 
-// requireRevoker also accepts former members of a group or a channel. Their words stay there and in
-// forwarded copies, and whoever removes them must not decide that this is for good.
+// requireRevoker also accepts former members of a group or channel, so that removing a member cannot stop
+// them from deleting their messages and the forwarded copies.
 func requireRevoker(tx *entity.Tx) (*pb.Member, error) {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT {
 		return conversation.RequireMemberOrBlocker(tx)
@@ -129,31 +129,30 @@ func requireRevoker(tx *entity.Tx) (*pb.Member, error) {
 	return conversation.RequireReader(tx)
 }
 
-// mayRevoke returns an error if a member may not revoke a message. In a direct conversation,
-// the author may, and if the policy allows it also the other person. In a group or a channel,
-// the author may, and admins may at any time. The tenant may everywhere.
+// mayRevoke returns an error unless member may revoke message. See Messages.Revoke for the rules. The
+// tenant may revoke any message.
 func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	pol := tx.Policy()
 	author := message.By == member.UserId
 	if conversation.Of(tx).Type == pb.Conversation_DIRECT && !tx.Caller().IsTenant() {
 		if !author && !conversation.RevokeDirectByEither.Of(pol) {
-			return entity.Errorf(entity.Denied, "only the author of a message can revoke it")
+			return errRevokeRequiresAuthor
 		}
-		return requireWithinWindow(tx, message, conversation.RevokeWindowDirect.Of(pol), "revoked")
+		return checkRevokeWindow(tx, message, conversation.RevokeWindowDirect.Of(pol))
 	}
 	switch {
 	case conversation.Can(tx, member, pb.Right_DELETE_MESSAGES):
 		return nil
 	case !author:
-		return entity.Errorf(entity.Denied, "only the author of a message and admins can revoke it")
-	case conversation.HasPerReaderVisibility(tx): // A post or a comment stays where people find it, so it stays its author's.
+		return errRevokeRequiresAuthorOrAdmin
+	case conversation.HasPerReaderVisibility(tx): // Posts and comments stay discoverable, so authors can always delete them.
 		return nil
 	}
-	return requireWithinWindow(tx, message, conversation.RevokeWindowGroup.Of(pol), "revoked")
+	return checkRevokeWindow(tx, message, conversation.RevokeWindowGroup.Of(pol))
 }
 
-// deleteForMe deletes messages for the caller only. Former members can use it, too, for the
-// messages that they may still read.
+// deleteForMe deletes messages for the caller only. Former members can delete any message that they can
+// still read.
 func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, error) {
 	reader, err := conversation.RequireReader(tx)
 	if err != nil {
@@ -161,11 +160,11 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 	}
 	switch most := conversation.HistoryPage.Of(tx); {
 	case conversation.HasPerReaderVisibility(tx):
-		return nil, entity.Errorf(entity.Invalid, "posts of tribes and comments cannot be deleted for one reader")
+		return nil, errDeleteForMeUnsupported
 	case len(req.Seqs) == 0:
-		return nil, entity.Errorf(entity.Invalid, "seqs is empty: list the messages to delete")
+		return nil, entity.ErrFieldRequired.With("seqs")
 	case len(req.Seqs) > most:
-		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be deleted at a time", most)
+		return nil, errTooManyMessagesToDelete.With(most)
 	}
 	readable := entity.ReadScope{Intervals: reader.Readable}
 	deleted := &pb.SyncHiddenRequest{ConversationId: req.ConversationId}
@@ -178,7 +177,7 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		if hidden {
 			deleted.Seqs = append(deleted.Seqs, seq)
 		}
-		if gone && !sent.Revoked { // Everybody has deleted it. Other features need the event to delete their rows about it.
+		if gone && !sent.Revoked { // Every member has deleted it. The event lets other features clean up their rows.
 			conversation.MarkDeletedByAll(tx, seq)
 			tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
 			tx.EmitAnonymous(&pb.MessageRevoked{Seq: seq})
@@ -186,8 +185,8 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 	}
 	if len(deleted.Seqs) > 0 {
 		conversation.RecordHidden(tx, reader, deleted.Seqs)
-		// The event is in the caller's own log, for their other devices, because others
-		// can read the log of the conversation.
+		// Notify the caller's other devices through the caller's own log, because other members can read
+		// the conversation's log.
 		tx.Tell(tx.Caller().Ref(), deleted)
 	}
 	return &pb.DeleteResponse{}, nil
@@ -212,16 +211,28 @@ func milliseconds(window time.Duration) int64 {
 	return window.Milliseconds()
 }
 
-// requireWithinWindow returns an error if the window for a change has ended since the message was sent. The
-// error names the limit.
-func requireWithinWindow(tx *entity.Tx, message *entity.Event, window time.Duration, done string) error {
+// checkEditWindow returns an error if editing is disabled or message is too old to edit.
+func checkEditWindow(tx *entity.Tx, message *entity.Event, window time.Duration) error {
 	switch {
-	case window == policy.Unlimited:
-		return nil
 	case window == 0:
-		return entity.Errorf(entity.Expired, "messages cannot be %s here", done)
-	case tx.Now().Sub(tx.EventTime(message)) > window:
-		return entity.Errorf(entity.Expired, "a message can be %s for %s after it was sent", done, conversation.FormatDuration(window))
+		return errEditDisabled
+	case olderThan(tx, message, window):
+		return errEditWindowExpired.With(conversation.DurationLabel(window))
 	}
 	return nil
+}
+
+// checkRevokeWindow returns an error if revoking is disabled or message is too old to revoke.
+func checkRevokeWindow(tx *entity.Tx, message *entity.Event, window time.Duration) error {
+	switch {
+	case window == 0:
+		return errRevokeDisabled
+	case olderThan(tx, message, window):
+		return errRevokeWindowExpired.With(conversation.DurationLabel(window))
+	}
+	return nil
+}
+
+func olderThan(tx *entity.Tx, message *entity.Event, window time.Duration) bool {
+	return window != policy.Unlimited && tx.Now().Sub(tx.EventTime(message)) > window
 }

@@ -9,15 +9,15 @@ import (
 	"kith/actors/pb"
 )
 
-// Feature is the privacy settings of a conversation.
+// Feature implements the Modes service.
 var Feature = entity.Feature{Name: "modes", Parts: []entity.Part{
 	entity.Command(setDiscreet),
 	entity.Command(syncDiscreet),
 	entity.Command(setProtected),
 }}
 
-// setDiscreet writes the caller's marker. The others see its changes anyway only if it is not
-// discreet, so nobody notices.
+// setDiscreet stores the setting in the caller's read marker. Other members cannot observe the write,
+// because changes to a discreet marker are hidden.
 func setDiscreet(tx *entity.Tx, req *pb.SetDiscreetRequest) (*pb.SetDiscreetResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
@@ -54,7 +54,7 @@ func setProtected(tx *entity.Tx, req *pb.SetProtectedRequest) (*pb.SetProtectedR
 	}
 	resp := &pb.SetProtectedResponse{Protected: len(info.ProtectedBy) > 0}
 	if before == len(info.ProtectedBy) {
-		return resp, nil // Nothing changes, so there is no event.
+		return resp, nil
 	}
 	if req.On && info.Type == pb.Conversation_DIRECT {
 		info.ProtectedSeqs = append(info.ProtectedSeqs, tx.Head().Seq+1)

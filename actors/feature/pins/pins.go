@@ -11,7 +11,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is the list of pinned messages.
+// Feature implements the Pins service.
 var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 	entity.Command(pin),
 	entity.Command(unpin),
@@ -21,7 +21,8 @@ var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 }}
 
 var maxPins = policy.NewInt("max_pins", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 200,
-	About: "bounds the pinned messages of a conversation. 100: they are listed whole."})
+	About: "limits the number of pinned messages in a conversation. The limit is low because Pins.List scans all pins on every " +
+		"call."})
 
 func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	me, err := requirePinner(tx)
@@ -36,11 +37,11 @@ func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case conversation.Pins.Has(tx, key):
-		return &pb.PinResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.PinResponse{}, nil
 	}
 	pinned := conversation.Pins.Count(tx, nil)
 	if most := maxPins.Of(tx); pinned >= most {
-		return nil, entity.Errorf(entity.TooLarge, "a conversation has at most %d pinned messages", most)
+		return nil, errTooManyPins.With(most)
 	}
 	seq := tx.Emit(&pb.Pinned{Seq: req.Seq})
 	conversation.Pins.Put(tx, key, &pb.PinnedMessage{By: me.Number, At: tx.Now().UnixMilli(), Seq: seq})
@@ -59,13 +60,12 @@ func unpin(tx *entity.Tx, req *pb.UnpinRequest) (*pb.UnpinResponse, error) {
 		}
 	}
 	if !any {
-		return &pb.UnpinResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.UnpinResponse{}, nil
 	}
 	return &pb.UnpinResponse{Seq: tx.Emit(&pb.Unpinned{Seq: req.Seq})}, nil
 }
 
-// requirePinner returns an error if the caller may not pin here. In a direct conversation,
-// both people may.
+// requirePinner returns the caller's membership, or an error if the caller lacks the PIN right.
 func requirePinner(tx *entity.Tx) (*pb.Member, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
@@ -74,8 +74,7 @@ func requirePinner(tx *entity.Tx) (*pb.Member, error) {
 	return me, conversation.RequireRight(tx, me, pb.Right_PIN)
 }
 
-// list reads the rows of all pins, because a conversation has few, but only the messages of
-// one page.
+// list scans all pin rows, since there are few, but loads only one page of messages.
 func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil {
@@ -99,7 +98,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			continue
 		}
 		item := &pb.PinItem{Message: v.Visible(message, scope).Wire(), At: rows[seq].At}
-		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // As in the event.
+		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // The Pinned event hides its author in the same cases.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
 		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {

@@ -13,7 +13,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Feature is polls.
+// Feature implements the Polls service.
 var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	conversation.Content(conversation.PollEntityType, conversation.ContentRules{}), // Only this feature sends polls.
 	entity.Command(create),
@@ -31,13 +31,13 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	Sequence:   []string{"Polls.Create", "Polls.Vote"},
 }}
 
-// The limits of a poll are those of Telegram. Texts are measured in code points.
+// Poll limits match Telegram's. Lengths are in code points.
 const (
 	maxQuestionChars    = 300
 	maxOptions          = 12
 	maxOptionChars      = 100
 	maxExplanationChars = 200
-	// maxOpenSeconds is the longest time until a poll closes by itself: a twelfth of a year.
+	// maxOpenSeconds limits a poll's closing timer to one average month.
 	maxOpenSeconds = 2_628_000
 )
 
@@ -56,7 +56,7 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 		return nil, err
 	}
 	if req.Anonymous && conversation.Of(tx).Type == pb.Conversation_DIRECT {
-		return nil, entity.Errorf(entity.Invalid, "a poll in a direct conversation cannot be anonymous")
+		return nil, errAnonymousPollInDirectChat
 	}
 	message, err := validate(tx, req)
 	if err != nil {
@@ -81,37 +81,37 @@ func create(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.CreatePollResponse, e
 	return &pb.CreatePollResponse{Seq: seq, At: tx.Now().UnixMilli()}, nil
 }
 
-// validate returns the poll as the content of a message.
+// validate checks req and returns the poll as message content.
 func validate(tx *entity.Tx, req *pb.CreatePollRequest) (*pb.Content, error) {
 	switch n := utf8.RuneCountInString(req.Question); {
 	case n == 0 || n > maxQuestionChars:
-		return nil, entity.Errorf(entity.Invalid, "a question has from 1 to %d characters", maxQuestionChars)
+		return nil, errInvalidPollQuestion.With(maxQuestionChars)
 	case len(req.Options) == 0 || len(req.Options) > maxOptions:
-		return nil, entity.Errorf(entity.Invalid, "a poll has from 1 to %d options", maxOptions)
+		return nil, errInvalidPollOptionCount.With(maxOptions)
 	case req.Seconds > maxOpenSeconds:
-		return nil, entity.Errorf(entity.TooLarge, "a poll closes after at most %d seconds", maxOpenSeconds)
+		return nil, errPollDurationTooLong.With(maxOpenSeconds)
 	}
 	for _, option := range req.Options {
 		if n := utf8.RuneCountInString(option); n == 0 || n > maxOptionChars {
-			return nil, entity.Errorf(entity.Invalid, "an option has from 1 to %d characters", maxOptionChars)
+			return nil, errInvalidPollOption.With(maxOptionChars)
 		}
 	}
 	if q := req.Quiz; q != nil {
 		switch {
 		case req.Multiple:
-			return nil, entity.Errorf(entity.Invalid, "a quiz cannot allow votes for multiple options")
+			return nil, errQuizMultipleAnswers
 		case q.Option == 0 || int(q.Option) > len(req.Options):
-			return nil, entity.Errorf(entity.Invalid, "the correct option must be a number from 1 to %d", len(req.Options))
+			return nil, errInvalidQuizAnswer.With(len(req.Options))
 		case utf8.RuneCountInString(q.Explanation) > maxExplanationChars:
-			return nil, entity.Errorf(entity.TooLarge, "an explanation has at most %d characters", maxExplanationChars)
+			return nil, errQuizExplanationTooLong.With(maxExplanationChars)
 		}
 	}
 	message := text(req)
 	return message, conversation.ValidateContent(tx, message, conversation.PollEntityType)
 }
 
-// text returns the poll as a text, for clients that do not support polls and for the tenant's
-// server that checks messages.
+// text renders a poll as plain text, for clients without poll support and for message checks by the
+// tenant's backend.
 func text(req *pb.CreatePollRequest) *pb.Content {
 	all := req.Question
 	for i, option := range req.Options {
@@ -132,16 +132,15 @@ func find(v entity.Viewer, seq uint64) (*entity.Event, *pb.Poll, error) {
 	}
 	poll, ok := polls.Get(v, pb.PollKey{Seq: seq})
 	if !ok {
-		return nil, nil, entity.Errorf(entity.NotFound, "message %d is not a poll, or it was revoked", seq)
+		return nil, nil, errPollNotFound.With(seq)
 	}
 	return message, poll, nil
 }
 
-// vote emits an event that does not name the voter. In an anonymous poll, nobody may learn it;
-// in other polls, Voters returns it.
+// vote emits an anonymous event for every poll. Clients get the voters of non-anonymous polls from Voters.
 func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) {
 	me, err := conversation.RequireMember(tx)
-	if err == nil && len(req.Options) > 0 { // Anybody can take their vote back.
+	if err == nil && len(req.Options) > 0 { // Retracting a vote requires no right.
 		err = conversation.RequireNotDenied(tx, me, pb.Right_REACT)
 	}
 	if err != nil {
@@ -153,7 +152,7 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 	}
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})
 	if isClosed(poll, tally.Result, tx.Now()) {
-		return nil, entity.Errorf(entity.Expired, "the poll is closed")
+		return nil, errPollClosed
 	}
 	chosen, err := validateChoice(poll, req.Options)
 	if err != nil {
@@ -163,9 +162,9 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 	old, voted := votes.Get(tx, key)
 	switch {
 	case slices.Equal(old.GetOptions(), chosen):
-		return &pb.PollVoteResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.PollVoteResponse{}, nil
 	case voted && poll.Quiz != nil:
-		return nil, entity.Errorf(entity.Denied, "a vote in a quiz cannot be changed")
+		return nil, errQuizAlreadyAnswered
 	}
 	count(tally.Result, old.GetOptions(), -1)
 	count(tally.Result, chosen, 1)
@@ -183,22 +182,22 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 // validateChoice checks the options of a vote and returns them in ascending order.
 func validateChoice(poll *pb.Poll, options []uint32) ([]uint32, error) {
 	if !poll.Multiple && len(options) > 1 {
-		return nil, entity.Errorf(entity.Invalid, "this poll allows a vote for only one option")
+		return nil, errPollSingleChoice
 	}
 	chosen := slices.Clone(options)
 	slices.Sort(chosen)
 	for i, option := range chosen {
 		switch {
 		case option == 0 || int(option) > len(poll.Options):
-			return nil, entity.Errorf(entity.Invalid, "an option must be a number from 1 to %d", len(poll.Options))
+			return nil, entity.ErrFieldInvalid.With("options", "must be numbers from 1 to "+strconv.Itoa(len(poll.Options)))
 		case i > 0 && option == chosen[i-1]:
-			return nil, entity.Errorf(entity.Invalid, "each option can be given only once")
+			return nil, entity.ErrFieldInvalid.With("options", "must not contain duplicates")
 		}
 	}
 	return chosen, nil
 }
 
-// count adds the vote of one person to a result. If by is -1, it removes the vote.
+// count adds one user's vote to r if by is 1, or removes it if by is -1.
 func count(r *pb.PollResult, options []uint32, by int) {
 	if len(options) > 0 {
 		r.Voters += uint32(by)
@@ -208,7 +207,8 @@ func count(r *pb.PollResult, options []uint32, by int) {
 	}
 }
 
-// isClosed reports whether the poll is closed. The timer may run later than the closing time.
+// isClosed reports whether the poll is closed. It also checks the closing time, because the timer can fire
+// late.
 func isClosed(poll *pb.Poll, r *pb.PollResult, now time.Time) bool {
 	return r.GetClosed() || poll.ClosesAt != 0 && now.UnixMilli() >= poll.ClosesAt
 }
@@ -223,11 +223,11 @@ func closeNow(tx *entity.Tx, req *pb.ClosePollRequest) (*pb.ClosePollResponse, e
 		return nil, err
 	}
 	if !conversation.IsAuthor(tx, message) && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
-		return nil, entity.Errorf(entity.Denied, "only its author and admins can close a poll")
+		return nil, errNotPollAuthor
 	}
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})
 	if tally.Result.Closed {
-		return &pb.ClosePollResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ClosePollResponse{}, nil
 	}
 	if poll.ClosesAt != 0 {
 		tx.CancelTimer(timer(req.Seq), &pb.PollTimeOutRequest{})
@@ -245,7 +245,7 @@ func timeOut(tx *entity.Tx, req *pb.PollTimeOutRequest) (*pb.PollTimeOutResponse
 	case !ok || tally.Result.Closed:
 		return &pb.PollTimeOutResponse{}, nil
 	case !isClosed(poll, tally.Result, tx.Now()):
-		tx.TellAt(timer(req.Seq), time.UnixMilli(poll.ClosesAt), req) // The timer ran too early.
+		tx.TellAt(timer(req.Seq), time.UnixMilli(poll.ClosesAt), req) // The timer fired early.
 		return &pb.PollTimeOutResponse{}, nil
 	}
 	tally.Result.Closed, tally.Seq = true, tx.EmitAnonymous(&pb.PollClosed{Seq: req.Seq})
@@ -266,8 +266,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// maxCancelled bounds the polls whose timers are cancelled with a range of messages. The timers of
-// the others find nothing to do.
+// maxCancelled limits the poll timers that drop cancels. Any remaining timers fire later and do nothing.
 const maxCancelled = 100
 
 // drop deletes all rows of the polls in a range.

@@ -9,13 +9,13 @@ import (
 	"kith/actors/pb"
 )
 
-// maxListed is the number of polls that one call can request. The largest poll has 6 KB, so
-// that all of them fit into the 256 KiB that a frame may have, even as JSON.
+// maxListed limits the polls per request. A poll takes at most 6 KB, so the response fits in a 256 KiB
+// frame even as JSON.
 const maxListed = 16
 
 func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, error) {
 	if len(req.Seqs) > maxListed {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d polls can be requested at a time", maxListed)
+		return nil, entity.ErrTooManyItems.With("seqs", maxListed)
 	}
 	reader := conversation.NewReader(v, v.Caller())
 	visits := reader.Member() == nil && reader.CanVisit()
@@ -30,22 +30,22 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 			resp.Polls = append(resp.Polls, show(v, me, scope, seq, poll))
 		}
 	}
-	if len(resp.Polls) == 0 && err != nil { // A visitor must not learn that somebody has a page.
+	if len(resp.Polls) == 0 && err != nil { // Do not reveal to a visitor that the page exists.
 		return nil, err
 	}
 	return resp, nil
 }
 
-// isPublic reports whether a poll is a post that a visitor reads like everybody, and not as its author.
+// isPublic reports whether the poll is a public post that reader can see. Access as the post's author is
+// not enough.
 func isPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
 	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
 	post := v.Event(seq)
 	return row.GetKind() == pb.Readers_PUBLIC && post != nil && reader.CanRead(post)
 }
 
-// show returns a poll as a reader sees it. Current members see the current result, even if
-// others voted while they were away. People who have left see no result that changed
-// afterwards.
+// show returns a poll as me sees it. Current members always see the latest result. Former members see the
+// result only if it has not changed since they left.
 func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, poll *pb.Poll) *pb.PollItem {
 	mine, voted := votes.Get(v, pb.PollVoteKey{Seq: seq, Member: me.Number})
 	item := &pb.PollItem{
@@ -63,8 +63,7 @@ func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, pol
 	return item
 }
 
-// voters returns pages in the order of member numbers, which is the order in which people
-// first joined.
+// voters pages by member number, which is the order in which members first joined.
 func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
@@ -75,9 +74,9 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	case err != nil:
 		return nil, err
 	case poll.Anonymous:
-		return nil, entity.Errorf(entity.Denied, "the poll is anonymous: nobody can see who voted for what")
+		return nil, errPollAnonymous
 	case !conversation.SeesMembers(v, me):
-		return nil, entity.Errorf(entity.Denied, "only admins can see the members of a channel")
+		return nil, conversation.ErrSubscribersHidden
 	}
 	from, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
@@ -99,7 +98,7 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	return resp, nil
 }
 
-// check counts the votes of every poll again.
+// check verifies each poll's tally against its votes.
 func check(v *entity.View, report func(sentence string)) {
 	recounted := map[uint64]*pb.PollResult{}
 	for key, poll := range polls.Scan(v, nil) {
@@ -108,7 +107,7 @@ func check(v *entity.View, report func(sentence string)) {
 	for key, vote := range votes.Scan(v, nil) {
 		r, ok := recounted[key.Seq]
 		if !ok {
-			report("there are votes without a poll")
+			report("votes exist for a missing poll")
 			return
 		}
 		count(r, vote.Options, 1)
@@ -116,7 +115,7 @@ func check(v *entity.View, report func(sentence string)) {
 	for key, tally := range tallies.Scan(v, nil) {
 		r := recounted[key.Seq]
 		if r.GetVoters() != tally.Result.Voters || !slices.Equal(r.GetVotes(), tally.Result.Votes) {
-			report("the result of a poll differs from its votes")
+			report("a poll's tally does not match its votes")
 			return
 		}
 	}

@@ -14,17 +14,16 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is presence.
+// Feature implements the Presence service.
 var Feature = entity.Feature{Name: "presence", Parts: []entity.Part{
 	entity.Command(changed),
 	entity.Command(setStatus),
 }}
 
 var maxStatusChars = policy.NewInt("max_status_chars", 256, policy.Setting[int]{Unit: "code points", Min: 0, Max: 1024,
-	About: "bounds a status text. 256: 1 KiB of any script, as in Easemob."})
+	About: "limits the length of a user's status text. The default fits Easemob's 1 KiB limit in any script."})
 
-// seenInterval is the precision of the time when somebody was last seen. It also limits how often
-// this time is written.
+// seenInterval is the precision of last-seen times. It also limits how often they are written.
 const seenInterval = time.Minute
 
 func changed(tx *entity.Tx, _ *pb.PresenceChangedRequest) (*pb.PresenceChangedResponse, error) {
@@ -45,13 +44,13 @@ func setStatus(tx *entity.Tx, req *pb.SetStatusRequest) (*pb.SetStatusResponse, 
 	}
 	switch most := maxStatusChars.Of(tx); {
 	case utf8.RuneCountInString(req.Status) > most:
-		return nil, entity.Errorf(entity.TooLarge, "a status has at most %d characters", most)
+		return nil, errStatusTooLong.With(most)
 	case strings.ContainsFunc(req.Status, unicode.IsControl):
-		return nil, entity.Errorf(entity.Invalid, "a status must not contain control characters")
+		return nil, entity.ErrFieldInvalid.With("status", "must not contain control characters")
 	}
 	row := user.LastSeen.Edit(tx)
 	if row.Status == req.Status {
-		return &pb.SetStatusResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetStatusResponse{}, nil
 	}
 	row.Status, row.At = req.Status, tx.Now().Truncate(seenInterval).UnixMilli()
 	user.LastSeen.Put(tx, row)

@@ -3,6 +3,7 @@ package reactions
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -15,7 +16,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is reactions.
+// Feature implements the Reactions service.
 var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 	entity.Command(react),
 	entity.Query(list),
@@ -29,25 +30,25 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 
 var (
 	maxByUser = policy.NewInt("max_reactions_by_user", 3, policy.Setting[int]{Unit: "reactions", Min: 1, Max: 20,
-		About: "bounds one person's reactions to a message. 3, as in Telegram."})
+		About: "limits the number of reactions that one user can add to a message. The default matches Telegram."})
 	maxByMessage = policy.NewInt("max_reactions_by_message", 11, policy.Setting[int]{Unit: "reactions", Min: 1, Max: 100,
-		About: "bounds the number of different reactions to a message. 11, as in Telegram."})
+		About: "limits the number of distinct reactions on a message. The default matches Telegram."})
 )
 
 const (
-	// maxEmojiBytes is the longest emoji: a family with skin tones has 41 bytes, and apps can
-	// use names for their own pictographs.
+	// maxEmojiBytes limits the size of a reaction. A family emoji with skin tones takes 41 bytes, and apps
+	// may use names for custom emoji.
 	maxEmojiBytes = 64
-	// shownActors is the number of people who are named with each count.
+	// shownActors limits the users listed with each count.
 	shownActors = 3
-	// maxRecounted is the largest number of reactions that one query counts again for somebody
-	// who was away. That takes some milliseconds. Further reactions are not shown.
+	// maxRecounted limits the reactions that one query recounts for a viewer with a gap in their
+	// membership, which takes a few milliseconds. Reactions beyond the limit are omitted.
 	maxRecounted = 1000
 )
 
 func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	me, err := conversation.Require(tx, pb.Right_REACT)
-	if err != nil && len(req.Emoji) == 0 && !conversation.IsThread(tx) { // Any member can take their reactions back.
+	if err != nil && len(req.Emoji) == 0 && !conversation.IsThread(tx) { // Removing reactions requires no right.
 		me, err = conversation.RequireMember(tx)
 	}
 	if err != nil {
@@ -68,15 +69,15 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 		return nil, err
 	}
 	if conversation.HasPerReaderVisibility(tx) && slices.ContainsFunc(emoji, func(e string) bool { return e != conversation.Like }) {
-		return nil, entity.Errorf(entity.Invalid, "the only reaction to a post of a tribe, or to a comment, is the like %s", conversation.Like)
+		return nil, errOnlyLikesAllowed.With(conversation.Like)
 	}
 	key := pb.ReactionKey{Seq: req.Seq, Member: me.Number}
 	old, _ := conversation.Reactions.Get(tx, key)
 	if slices.Equal(old.GetEmoji(), emoji) {
-		return &pb.ReactResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ReactResponse{}, nil
 	}
 	changed := tx.Head().Seq
-	quiet := conversation.Of(tx).Type == pb.Conversation_TRIBE // Each like would be a frame for everybody who has the tribe open.
+	quiet := conversation.Of(tx).Type == pb.Conversation_TRIBE // Avoid fanning out every like to all subscribed clients.
 	if !quiet {
 		changed++ // The seq of the event that is emitted below.
 	}
@@ -107,18 +108,18 @@ func normalizeEmoji(emoji string) string {
 
 func validate(p *policy.Policy, emoji []string) error {
 	if len(emoji) > maxByUser.Of(p) {
-		return entity.Errorf(entity.TooLarge, "one person has at most %d reactions to a message", maxByUser.Of(p))
+		return errTooManyReactions.With(maxByUser.Of(p))
 	}
 	for i, e := range emoji {
 		switch {
 		case e == "" || len(e) > maxEmojiBytes:
-			return entity.Errorf(entity.Invalid, "an emoji has from 1 to %d bytes", maxEmojiBytes)
+			return entity.ErrFieldInvalid.With("emoji", "must be 1 to "+strconv.Itoa(maxEmojiBytes)+" bytes long")
 		case hasSpace(e):
-			return entity.Errorf(entity.Invalid, "an emoji must not contain spaces or control characters")
+			return entity.ErrFieldInvalid.With("emoji", "must not contain spaces or control characters")
 		case !anyText.Of(p) && containsText(e):
-			return entity.Errorf(entity.Invalid, "a reaction is an emoji, without letters or digits")
+			return errReactionNotEmoji
 		case slices.Contains(emoji[:i], e):
-			return entity.Errorf(entity.Invalid, "each emoji can be given only once")
+			return entity.ErrFieldInvalid.With("emoji", "must not contain duplicates")
 		}
 	}
 	return nil
@@ -126,9 +127,11 @@ func validate(p *policy.Policy, emoji []string) error {
 
 var anyText = policy.NewBool("reactions_of_any_text", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true, "dev": true, "bench": true},
-	About:    "lets reactions have letters and digits, for apps that name images of their own. false: subscribers cannot write under a post in this way."})
+	About: "allows letters and digits in reactions, for apps that refer to custom emoji by name. If false, subscribers cannot " +
+		"use reactions to write text under a post."})
 
-// containsText reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
+// containsText reports whether s is anything other than a single emoji. Letters and digits count as text,
+// except for keycaps and ℹ.
 func containsText(s string) bool {
 	const keycap = "\u20e3"
 	if s = strings.ReplaceAll(s, "\ufe0f", ""); s == "ℹ" || len(s) > 0 && s[1:] == keycap {
@@ -137,9 +140,10 @@ func containsText(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) }) || !oneEmoji(s)
 }
 
-// oneEmoji reports whether s is a flag, one sign, or pictographs that are joined into one. Letters in circles and squares are no pictographs.
+// oneEmoji reports whether s is a flag, a single symbol, or a ZWJ sequence of pictographs. Circled and
+// squared letters are not pictographs.
 func oneEmoji(s string) bool {
-	const maxJoined, maxTags = 4, 7 // A family, and the flag of a region.
+	const maxJoined, maxTags = 4, 7 // enough for a family and a subdivision flag
 	within := func(first, last rune) func(rune) bool { return func(r rune) bool { return r >= first && r <= last } }
 	if tags, ok := strings.CutPrefix(s, "🏴"); ok && strings.TrimFunc(tags, within(0xE0020, 0xE007F)) == "" {
 		return utf8.RuneCountInString(tags) <= maxTags
@@ -152,7 +156,7 @@ func oneEmoji(s string) bool {
 		r, size := utf8.DecodeRuneInString(part)
 		tone := part[size:]
 		pictograph := r == '↔' || r == '↕' || r == '⬛' || within(0x2600, 0x27BF)(r) || within(0x1F300, 0x1FAFF)(r)
-		sign := pictograph || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r) // Those of a script can be whole phrases.
+		sign := pictograph || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r) // Script-specific symbols can encode whole phrases.
 		if !sign || len(parts) > 1 && !pictograph || utf8.RuneCountInString(tone) > 1 || strings.TrimFunc(tone, within(0x1F3FB, 0x1F3FF)) != "" {
 			return false
 		}
@@ -169,8 +173,8 @@ func hasSpace(s string) bool {
 	return false
 }
 
-// count replaces a member's old reactions by their new ones in the counts of a message.
-// changed is the seq of the event about this change.
+// count updates a message's counts when a member's reactions change from before to after. changed is the
+// seq of the corresponding event.
 func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []string) (*pb.ReactionCounts, error) {
 	key := pb.ReactionCountsKey{Seq: seq}
 	all := conversation.ReactionCounts.Edit(tx, key)
@@ -194,7 +198,7 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 		}
 	}
 	if most := maxByMessage.Of(tx); kinds(tx, all) > max(most, had) {
-		return nil, entity.Errorf(entity.TooLarge, "a message has at most %d different reactions", most)
+		return nil, errTooManyDistinctReactions.With(most)
 	}
 	if len(all.Emoji) == 0 {
 		conversation.ReactionCounts.Delete(tx, key)
@@ -204,7 +208,8 @@ func count(tx *entity.Tx, seq, changed uint64, member uint32, before, after []st
 	return all, nil
 }
 
-// kinds returns the number of different reactions. A like is not among them, or a few people could leave no room for it.
+// kinds returns the number of distinct reactions. Likes on posts are not counted, so that other reactions
+// cannot crowd them out.
 func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
 	likes := slices.ContainsFunc(all.Emoji, func(r *pb.EmojiTally) bool { return r.Emoji == conversation.Like })
 	if likes && conversation.HasPosts(v) {
@@ -213,7 +218,6 @@ func kinds(v entity.Viewer, all *pb.ReactionCounts) int {
 	return len(all.Emoji)
 }
 
-// add counts one more reaction.
 func add(all *pb.ReactionCounts, member uint32, emoji string) {
 	i := slices.IndexFunc(all.Emoji, func(r *pb.EmojiTally) bool { return r.Emoji == emoji })
 	if i < 0 {
@@ -227,8 +231,8 @@ func add(all *pb.ReactionCounts, member uint32, emoji string) {
 	}
 }
 
-// show returns the counts as clients receive them. If members do not see each other, it names
-// people only for callers who may see all members.
+// show converts counts to their API form. Where members are hidden from each other, it includes user IDs
+// only if seesAll is set.
 func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionCount {
 	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v)
 	var shown []*pb.ReactionCount
@@ -250,7 +254,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 		return nil, err
 	}
 	if most := conversation.HistoryPage.Of(v); len(req.Seqs) > most {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be requested at a time", most)
+		return nil, entity.ErrTooManyItems.With("seqs", most)
 	}
 	scope, left := v.ReadScope(v.Caller()), maxRecounted
 	resp := &pb.ListReactionsResponse{}
@@ -272,8 +276,8 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 	return resp, nil
 }
 
-// recount counts only those reactions that a viewer may see who was away when the counts
-// changed. left is the number of reactions that may still be read.
+// recount tallies only the reactions that were made within the viewer's scope. It returns nil if the read
+// budget in left runs out.
 func recount(v *entity.View, seq uint64, scope entity.ReadScope, left *int) *pb.ReactionCounts {
 	all := &pb.ReactionCounts{}
 	for key, r := range conversation.Reactions.Scan(v, pb.ReactionBySeq(seq)) {
@@ -290,25 +294,24 @@ func recount(v *entity.View, seq uint64, scope entity.ReadScope, left *int) *pb.
 	return all
 }
 
-// actors returns pages in the order of member numbers, which is the order in which people
-// first joined.
+// actors pages by member number, which is the order in which members first joined.
 func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil {
 		return nil, err
 	}
 	if !conversation.SeesMembers(v, me) {
-		return nil, entity.Errorf(entity.Denied, "only admins can see the members of a channel")
+		return nil, conversation.ErrSubscribersHidden
 	}
 	message, _, err := conversation.Message(v, req.Seq)
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case conversation.IsThread(v): // Under a page, these would be followers.
-		return nil, entity.Errorf(entity.Denied, "nobody can see who has reacted to a comment")
+	case conversation.IsThread(v): // On a page, the list would reveal followers.
+		return nil, errCommentReactorsHidden
 	case conversation.HasPerReaderVisibility(v) && (message.By != me.UserId || me.Role == pb.Role_ROLE_UNSPECIFIED):
-		return nil, entity.Errorf(entity.Denied, "only the author of a post can see who has reacted to it")
+		return nil, errPostReactorsHidden
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
@@ -345,7 +348,7 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// check counts the reactions of every message again.
+// check verifies the stored counts against the individual reactions.
 func check(v *entity.View, report func(sentence string)) {
 	type emoji struct {
 		seq  uint64
@@ -364,7 +367,7 @@ func check(v *entity.View, report func(sentence string)) {
 	}
 	for _, n := range left {
 		if n != 0 {
-			report("the counts of reactions differ from the reactions")
+			report("stored reaction counts do not match the reactions")
 			return
 		}
 	}

@@ -15,14 +15,13 @@ const mentionType = "mention"
 
 func validateMention(_ *policy.Policy, e *pb.TextEntity) error {
 	if !entity.ValidUserID(e.Value) {
-		return entity.Errorf(entity.Invalid, "a mention needs a user id as its value")
+		return entity.ErrInvalidUserID.With("entities.value")
 	}
 	return nil
 }
 
-// recordMentions marks a new message as unread mention for the members whom it mentions. In a large
-// conversation, to which they may not be subscribed, the first few are also notified in their
-// own logs.
+// recordMentions records an unread mention for each member that a new message mentions. In a large
+// conversation, where members may not be subscribed, the first few also receive a Mentioned event.
 func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
 	members := mentioned(tx, tx.Head().Message, sent)
 	if len(members) == 0 {
@@ -62,8 +61,8 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return nil
 }
 
-// mentioned returns the current members whom a message mentions, without its author, those who
-// have blocked them, and those who may not read it.
+// mentioned returns the current members that a message mentions. It excludes the author, members who
+// blocked the author, and members who cannot read the message.
 func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Member) {
 	for _, id := range addressed(tx, sent) {
 		if m, ok := conversation.Member(tx, id); ok && id != tx.Caller().User {
@@ -73,7 +72,8 @@ func mentioned(tx *entity.Tx, seq uint64, sent *pb.MessageSent) (all []*pb.Membe
 	return conversation.FilterReaders(tx, seq, user.WithoutBlockers(tx, all))
 }
 
-// addressed returns whom a message mentions. In a group, to reply to somebody is to mention them.
+// addressed returns the users that a message mentions. In a group, a reply also mentions the author of the
+// replied-to message.
 func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
 	ids := conversation.MentionedUsers(sent)
 	if sent.ReplyTo == 0 || sent.Generated != nil || conversation.Of(tx).GetType() != pb.Conversation_GROUP || !conversation.MessageExists(tx, sent.ReplyTo) {

@@ -8,12 +8,11 @@ import (
 	"kith/actors/pb"
 )
 
-// missedBytes is the largest entity.EncodedSize of the missed events of one conversation:
-// a page contains several conversations and must fit into a frame.
+// missedBytes limits the encoded size of one conversation's missed events, so that a page with several
+// conversations fits in a frame.
 const missedBytes = 32 << 10
 
-// missed adds the events that a device has missed. The device has received all commits up to
-// req.Since. Commits after req.Until are left for the next sync.
+// missed adds the events committed in revisions (req.Since, req.Until] to resp.
 func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateResponse) {
 	resp.Through = lastOf(v, m)
 	last, revision := v.LastCommitted(resp.Through, req.Until)
@@ -39,8 +38,8 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 	resp.Events, resp.More = c.events, c.more
 }
 
-// droppedSince reports whether events of commits after since may have been deleted. The
-// commits of deleted events are no longer known, so if it is not certain, the result is true.
+// droppedSince reports whether events committed after revision since may have been deleted. The revisions
+// of deleted events are unknown, so it errs on the side of true.
 func droppedSince(v *entity.View, since uint64) (dropped bool) {
 	floor := v.Floor()
 	if floor == 1 {
@@ -57,19 +56,19 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 type missedEvents struct {
 	view  *entity.View
 	scope entity.ReadScope
-	since uint64 // revision up to which the device has everything
-	limit int    // number of events that may still be read
-	bytes int    // number of bytes that may still be added
+	since uint64 // the device's last synced revision
+	limit int    // remaining events to read
+	bytes int    // remaining size budget
 
 	events        []*pb.Event
 	more, done    bool
-	from, through uint64 // the current hole; 0: none
+	from, through uint64 // the pending hole, or 0
 }
 
-// readBackwards reads from an event backwards to the first one that the device already has. It skips
-// the events between the reader's intervals without reading them.
+// readBackwards scans backward from seq last until it reaches an event that the device already has. It
+// reads only the member's readable intervals.
 func (c *missedEvents) readBackwards(last uint64) {
-	above := uint64(0) // First seq of the interval above; 0: there is none.
+	above := uint64(0) // start of the next higher interval, or 0
 	for _, in := range slices.Backward(c.scope.Intervals) {
 		if in.From > last || c.done {
 			continue
@@ -102,7 +101,7 @@ func (c *missedEvents) add(e *entity.Event) bool {
 	c.limit--
 	seen := c.view.Visible(e, c.scope)
 	if seen == nil && conversation.IsStubbed(c.view, e.Seq) {
-		seen = c.view.Stub(e) // As it would have come live.
+		seen = c.view.Stub(e) // Match live delivery.
 	}
 	if seen == nil {
 		c.widen(e.Seq, e.Seq)

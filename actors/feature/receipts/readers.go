@@ -21,21 +21,21 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	}
 	switch pol := v.Policy(); {
 	case conversation.HidesMembers(v):
-		return nil, entity.Errorf(entity.Denied, "in a channel, nobody can see who has read a message")
+		return nil, errNoReadReceiptsInChannels
 	case conversation.HasPosts(v):
-		return nil, entity.Errorf(entity.Denied, "in a tribe, nobody can see who has read a post")
+		return nil, errNoReadReceiptsInTribes
 	case message.By != me.UserId:
-		return nil, entity.Errorf(entity.Denied, "only the author of a message can see who has read it")
+		return nil, errReadReceiptsRequireAuthor
 	case sent.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case marker(v, me.Number).GetDiscreet():
-		return nil, entity.Errorf(entity.Denied, "you are discreet in this conversation, so you cannot see who has read a message")
+		return nil, errReadReceiptsHiddenInChat
 	case marker(v, me.Number).GetOff():
-		return nil, entity.Errorf(entity.Denied, "turn on your read receipts to see who has read a message")
+		return nil, errReadReceiptsOff
 	case int(conversation.Of(v).GetMembers()) > maxReadersGroup.Of(pol):
-		return nil, entity.Errorf(entity.TooLarge, "readers are shown only in groups with at most %d members", maxReadersGroup.Of(pol))
+		return nil, errGroupTooLargeForReceipts.With(maxReadersGroup.Of(pol))
 	case readersWindow.Of(pol) != policy.Unlimited && v.Now().Sub(v.EventTime(message)) > readersWindow.Of(pol):
-		return nil, entity.Errorf(entity.Expired, "readers are shown only for %g hours after a message was sent", readersWindow.Of(pol).Hours())
+		return nil, errReadReceiptsExpired.With(readersWindow.Of(pol).Hours())
 	}
 	resp := &pb.ReadersResponse{}
 	if other := conversation.Peer(v, me); other != nil {
@@ -46,14 +46,15 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	return resp, nil
 }
 
-// readInGroup treats whoever has blocked the author like somebody who has read receipts off.
+// readInGroup lists a group message's readers. It omits members who blocked the author, as if their read
+// receipts were off.
 func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.ReadersResponse) {
 	var reached []*pb.Member
 	read := authorsAfter(v, message)
 	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
 		row := marker(v, m.Number)
-		if m.Number == me.Number || isPrivate(row) || m.JoinedOrdinal >= message.Ordinal() { // People who joined later were not sent the message.
+		if m.Number == me.Number || isPrivate(row) || m.JoinedOrdinal >= message.Ordinal() { // Members who joined later were not recipients.
 			continue
 		}
 		read[m.UserId] = read[m.UserId] || row.GetOrdinal() >= message.Ordinal()
@@ -70,7 +71,7 @@ func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.
 	}
 }
 
-// readByPeer adds the other person in a direct conversation, in agreement with showPeer.
+// readByPeer adds the peer's receipt in a direct conversation. It must stay consistent with showPeer.
 func readByPeer(v *entity.View, me, other *pb.Member, message *entity.Event, resp *pb.ReadersResponse) {
 	if !isMarkerVisible(v, other, me) {
 		return
@@ -83,8 +84,8 @@ func readByPeer(v *entity.View, me, other *pb.Member, message *entity.Event, res
 	}
 }
 
-// authorsAfter returns the authors of the next messages after a message. They have read it,
-// but their markers may not show this.
+// authorsAfter returns the users who sent a message shortly after the given one. They have implicitly read
+// it, even if their markers have not moved.
 func authorsAfter(v *entity.View, message *entity.Event) map[string]bool {
 	wrote := map[string]bool{}
 	v.MessagesAfter(message.Seq, func(e *entity.Event) bool {

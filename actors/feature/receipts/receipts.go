@@ -15,7 +15,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is receipts and unread counts.
+// Feature implements the Receipts service and unread counts.
 var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 	entity.Verify(pb.Kind_CONVERSATION, recount),
 
@@ -40,14 +40,15 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 	entity.Query(state),
 }}
 
-// The upper limits of these settings limit the rows that one reply reads.
+// These settings bound the rows that one Readers call reads.
 var (
 	maxReadersGroup = policy.NewInt("max_readers_group", 100, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
 		Profiles: map[string]int{"easemob": 200},
-		About:    "is the largest number of members in a group in which the author of a message can see who has read it. 100, as in Telegram; 200 for easemob."})
+		About: "is the size of the largest group in which authors can see who has read their messages. The default matches " +
+			"Telegram."})
 	readersWindow = policy.NewDuration("readers_window", 7*24*time.Hour, policy.Setting[time.Duration]{Min: 0, Max: policy.Unlimited,
 		Profiles: map[string]time.Duration{"easemob": 3 * 24 * time.Hour},
-		About:    "is the time after sending in which the author can see who has read a message. 7 d, as in Telegram; 3 d for easemob."})
+		About:    "is how long after sending a message its author can see who has read it. The default matches Telegram."})
 )
 
 func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, error) {
@@ -56,7 +57,7 @@ func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, err
 		return nil, err
 	}
 	at, to := conversation.ReadPosition(&tx.View, me), conversation.MessageAt(&tx.View, req.Seq)
-	if to.Ordinal > at.Ordinal { // Otherwise nothing changes, so there is no signal.
+	if to.Ordinal > at.Ordinal {
 		at = to
 		conversation.AdvanceMarker(tx, me, at)
 		tx.SignalTo(markerAudience(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: at.Seq})
@@ -89,15 +90,13 @@ func marker(v entity.Viewer, number uint32) *pb.ReadMarker {
 	return row
 }
 
-// delivered returns the seq up to which everything was delivered to a member who has read up
-// to the given place.
+// delivered returns the seq up to which messages were delivered to m, which is at least the read position.
 func delivered(v *entity.View, m *pb.Member, read conversation.Position) uint64 {
 	return max(marker(v, m.Number).GetDelivered(), read.Seq)
 }
 
-// markerAudience returns the users who are informed when a member's marker moves: the member and, in
-// a direct conversation, the other person, if they may see it. In a group, authors use Readers
-// instead.
+// markerAudience returns the users to notify when me's marker moves: the member, plus the peer in a direct
+// conversation if receipts are shared. In groups, authors call Readers instead.
 func markerAudience(tx *entity.Tx, me *pb.Member) []uint64 {
 	users := []uint64{tx.Caller().Number}
 	if other := conversation.Peer(tx, me); other != nil && other.Role != pb.Role_ROLE_UNSPECIFIED && isMarkerVisible(tx, me, other) {
@@ -106,19 +105,18 @@ func markerAudience(tx *entity.Tx, me *pb.Member) []uint64 {
 	return users
 }
 
-// isMarkerVisible reports whether a member's marker is visible to the other person in a direct
-// conversation: both have read receipts on, and the member is not to be noticed before they
-// accept a request.
+// isMarkerVisible reports whether other can see m's marker in a direct conversation. Both must share read
+// receipts, and m must have no pending message request.
 func isMarkerVisible(v entity.Viewer, m, other *pb.Member) bool {
 	return !conversation.HasPendingRequest(v, m) && !isPrivate(marker(v, m.Number)) && !isPrivate(marker(v, other.Number))
 }
 
-// isPrivate reports whether a member keeps to themselves what they read here. They then do not see
-// it of others either.
+// isPrivate reports whether a member hides their read receipts here, and therefore cannot see anyone
+// else's.
 func isPrivate(row *pb.ReadMarker) bool { return row.GetOff() || row.GetDiscreet() }
 
-// advanceAuthorMarker records that the author of a message has read everything before it. A message that the
-// server itself sends has no author here.
+// advanceAuthorMarker marks everything before a new message as read by its author. It ignores messages
+// sent by the server.
 func advanceAuthorMarker(tx *entity.Tx, _ *pb.MessageSent) error {
 	if me, ok := conversation.Member(tx, tx.Caller().User); ok {
 		conversation.RecordOwnMessage(tx, me)

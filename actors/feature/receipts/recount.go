@@ -16,17 +16,17 @@ func recount(v *entity.View, report func(sentence string)) {
 	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		m, ok := conversation.Members.Get(v, pb.MemberKey(key))
 		if !ok || m.Number == 0 {
-			continue // The check of the members reports this.
+			continue // conversation.Check reports this.
 		}
 		unread, mentions := log.unread(v, m)
 		if gotUnread, gotMentions := conversation.Unread(v, m, conversation.ReadPosition(v, m)); gotUnread != unread || gotMentions != mentions {
-			report(fmt.Sprintf("member %d has %d unread messages, %d of which mention them; %d and %d are counted",
+			report(fmt.Sprintf("member %d has %d unread messages and %d mentions, but the stored counts are %d and %d",
 				m.Number, unread, mentions, gotUnread, gotMentions))
 		}
 	}
 	for key := range conversation.Mentions.Scan(v, nil) {
 		if !conversation.MessageExists(v, key.Seq) {
-			report(fmt.Sprintf("there are mentions of message %d, which does not exist", key.Seq))
+			report(fmt.Sprintf("mentions exist for missing message %d", key.Seq))
 		}
 	}
 	for key := range conversation.Markers.Scan(v, nil) {
@@ -36,12 +36,12 @@ func recount(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// logSummary holds the data of all messages that is needed to recompute unread counts.
+// logSummary holds the per-message data needed to recompute unread counts.
 type logSummary struct {
-	ordinals []uint64            // of messages that can be unread, in ascending order
-	seqs     []uint64            // of the same messages
+	ordinals []uint64            // ascending ordinals of the messages that can be unread
+	seqs     []uint64            // parallel to ordinals
 	own      map[string]uint64   // ordinal of the last message of each author
-	mentions map[uint32][]uint64 // ordinals of those that mention a member, by member number
+	mentions map[uint32][]uint64 // ordinals of mentioning messages, by member number
 }
 
 func readLog(v *entity.View) *logSummary {
@@ -67,7 +67,7 @@ func readLog(v *entity.View) *logSummary {
 // out messages from before they joined and those that they have deleted.
 func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint32) {
 	after := max(marker(v, m.Number).GetOrdinal(), m.JoinedOrdinal)
-	if m.UserId != "" { // Otherwise messages without an author would count as theirs.
+	if m.UserId != "" { // An empty ID would match messages without an author.
 		after = max(after, l.own[m.UserId])
 	}
 	first, _ := slices.BinarySearch(l.ordinals, after+1)

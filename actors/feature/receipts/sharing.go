@@ -7,11 +7,10 @@ import (
 	"kith/actors/user"
 )
 
-// settings contains whether a user has read receipts on. Each conversation has a copy in the
-// member's marker.
+// settings stores the user's read receipt setting. It is copied to the user's marker in each conversation.
 var settings = entity.OneRow[pb.ReceiptSetting]()
 
-// shareBatch is the number of conversations that one Step informs.
+// shareBatch limits the conversations that one Step updates.
 const shareBatch = 200
 
 func setSharing(tx *entity.Tx, req *pb.SetSharingRequest) (*pb.SetSharingResponse, error) {
@@ -20,7 +19,7 @@ func setSharing(tx *entity.Tx, req *pb.SetSharingRequest) (*pb.SetSharingRespons
 	}
 	row := settings.Edit(tx)
 	if row.Off == !req.On {
-		return &pb.SetSharingResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetSharingResponse{}, nil
 	}
 	row.Off = !req.On
 	row.Changes++
@@ -30,8 +29,8 @@ func setSharing(tx *entity.Tx, req *pb.SetSharingRequest) (*pb.SetSharingRespons
 	return &pb.SetSharingResponse{}, nil
 }
 
-// sharePage informs the next page of conversations. If the setting was changed again, it
-// stops: the newer change starts from the beginning.
+// sharePage updates the next batch of conversations. It stops if the setting has changed again, because
+// the newer change starts its own pass.
 func sharePage(tx *entity.Tx, req *pb.SharePageRequest) (*pb.SharePageResponse, error) {
 	if row, _ := settings.Get(tx); row.GetChanges() == req.Change {
 		tellConversations(tx, row, req.After)
@@ -59,8 +58,8 @@ func tellConversation(tx *entity.Tx, row *pb.ReceiptSetting, conversation uint64
 	tx.Tell(entity.Conversation(tx.Self().Tenant, conversation), &pb.ShareRequest{UserId: account.GetUserId(), Off: row.Off})
 }
 
-// onDialogJoined sends the setting to a conversation that the user has joined. Without a row the
-// default applies, and the conversation needs no command.
+// onDialogJoined copies the setting to a newly joined conversation, unless the user has never changed the
+// default.
 func onDialogJoined(tx *entity.Tx, joined *pb.DialogJoined) error {
 	if row, ok := settings.Get(tx); ok {
 		tellConversation(tx, row, joined.ConversationId)
@@ -68,11 +67,12 @@ func onDialogJoined(tx *entity.Tx, joined *pb.DialogJoined) error {
 	return nil
 }
 
-// share runs on a conversation. The caller may be the person who added the user.
+// share runs on a conversation. It uses req.UserId because the caller may be the member who added the
+// user.
 func share(tx *entity.Tx, req *pb.ShareRequest) (*pb.ShareResponse, error) {
 	m, ok := conversation.Member(tx, req.UserId)
 	if !ok {
-		return &pb.ShareResponse{}, nil // They have left in the meantime.
+		return &pb.ShareResponse{}, nil // The user has since left.
 	}
 	if row := conversation.Markers.Edit(tx, markerKey(m.Number)); row.Off != req.Off {
 		row.Off = req.Off

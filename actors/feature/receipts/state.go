@@ -22,8 +22,8 @@ func summary(v *entity.View, req *pb.DialogSummaryRequest) (*pb.DialogSummaryRes
 	return resp, nil
 }
 
-// lastAt returns the time of the last message that a member may read, or 0. A post for fewer counts only for its author,
-// because a list of dialogs asks nobody who reads it.
+// lastAt returns the time of the last message that m may read, or 0. Restricted posts count only for their
+// author, because checking their audience would require querying other entities.
 func lastAt(v *entity.View, m *pb.Member) int64 {
 	head, scope := v.Head(), entity.ReadScope{Intervals: m.Readable}
 	if conversation.HasPosts(v) {
@@ -52,8 +52,8 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 	return 0
 }
 
-// changed reports whether something changed for a member in the commits after since and up to
-// until: an event, their own marker, what they have hidden, or another marker that they can see.
+// changed reports whether anything visible to m changed in revisions (since, until]: the log, m's marker,
+// m's hidden messages or the peer's marker.
 func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
 	if revision := marker(v, m.Number).GetRevision(); revision > since && revision <= until {
 		return true
@@ -75,8 +75,6 @@ func lastOf(v *entity.View, m *pb.Member) uint64 {
 	return entity.ReadScope{Intervals: m.Readable}.Last(v.Head().Seq)
 }
 
-// state returns what a list of dialogs shows of the conversation, and what a device has
-// missed.
 func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	m, err := conversation.RequireReader(v)
 	if err != nil {
@@ -102,8 +100,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	return resp, nil
 }
 
-// info returns nil for people who have left: they may not see later changes of the
-// conversation.
+// info returns nil for former members, who must not see later changes to the conversation.
 func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	if m.Role == pb.Role_ROLE_UNSPECIFIED {
 		return nil
@@ -117,8 +114,8 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	}
 }
 
-// showPeer adds how far the other member of a direct conversation has read, if the member may see
-// it. If the other side is closed, this stays as it was.
+// showPeer adds the peer's read and delivery positions in a direct conversation, if m may see them. The
+// positions stay frozen while the peer's side is closed.
 func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 	if other := conversation.Peer(v, m); other != nil && isMarkerVisible(v, other, m) {
 		read := conversation.VisibleReadPosition(v, other)
@@ -126,8 +123,7 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 	}
 }
 
-// lastTries is the number of latest messages that are read to find one that the reader has not
-// deleted.
+// lastTries limits how many messages lastMessage reads to find a visible one.
 const lastTries = 100
 
 // lastMessage returns the last message that a reader may see, or nil.

@@ -14,7 +14,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is reminders.
+// Feature implements the Reminders service.
 var Feature = entity.Feature{Name: "reminders", Parts: []entity.Part{
 	entity.Command(set),
 	entity.Command(cancel),
@@ -26,15 +26,17 @@ var Feature = entity.Feature{Name: "reminders", Parts: []entity.Part{
 
 const (
 	day = 24 * time.Hour
-	// maxAhead is long enough for a birthday.
+	// maxAhead limits how far ahead a reminder can be set. It allows for annual dates such as birthdays.
 	maxAhead = 366 * day
-	// maxReminders bounds those of a user, with the due ones. 50 quotes fit into a frame, whatever they contain.
+	// maxReminders limits a user's reminders, including due ones, so that all their quotes fit in one
+	// frame.
 	maxReminders = 50
 )
 
-// This key is used by the table of reminders.
+// The Reminder table's retention option refers to this key by name.
 var _ = policy.NewDuration("reminder_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 366 * day,
-	About: "is how long a reminder is listed after its time, unless the person ends it. 30 d: longer than a holiday."})
+	About: "is how long a due reminder stays listed unless the user deletes it. The default is long enough to outlast a " +
+		"vacation."})
 
 func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
@@ -47,11 +49,11 @@ func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, er
 	old, had := user.Reminders.Get(tx, key)
 	switch {
 	case req.At <= 0 || req.At > tx.Now().Add(maxAhead).UnixMilli():
-		return nil, entity.Errorf(entity.Invalid, "a reminder needs a time within the next %d days", maxAhead/day)
+		return nil, errInvalidReminderTime.With(int(maxAhead / day))
 	case old.GetAt() == req.At:
-		return &pb.SetReminderResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetReminderResponse{}, nil
 	case !had && count(tx) >= maxReminders:
-		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d reminders; end one first", maxReminders)
+		return nil, errTooManyReminders.With(maxReminders)
 	}
 	user.Reminders.Put(tx, key, &pb.Reminder{At: req.At})
 	setTimer(tx, key, req.At)
@@ -63,7 +65,8 @@ func count(v entity.Viewer) int {
 	return user.Reminders.Count(v, nil)
 }
 
-// setTimer sets a timer that names no device, because the one that has made the reminder may be gone by then.
+// setTimer uses an anonymous timer, because the device that set the reminder may be signed out by the time
+// it fires.
 func setTimer(tx *entity.Tx, key pb.ReminderKey, at int64) {
 	tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(at), &pb.FireReminderRequest{ConversationId: key.Conversation, Seq: key.Message})
 }
@@ -87,7 +90,7 @@ func list(v *entity.View, _ *pb.ListRemindersRequest) (*pb.ListRemindersResponse
 	resp := &pb.ListRemindersResponse{}
 	for key, row := range user.Reminders.Scan(v, nil) {
 		item := &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0}
-		said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // After a refusal there is no quote.
+		said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // On error, omit the quote.
 		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(said.GetQuote().GetParentId(), key.Conversation)}); !d.GetSettings().GetHidden() {
 			item.Quote = said.GetQuote()
 		}
@@ -102,7 +105,7 @@ func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse,
 	switch row, ok := user.Reminders.Get(tx, key); {
 	case !ok || row.FiredAt != 0:
 	case tx.Now().UnixMilli() < row.At:
-		setTimer(tx, key, row.At) // The timer ran too early.
+		setTimer(tx, key, row.At) // The timer fired early.
 	default:
 		user.Reminders.Put(tx, key, &pb.Reminder{At: row.At, FiredAt: tx.Now().UnixMilli()})
 		tx.EmitAnonymous(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
@@ -110,7 +113,7 @@ func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse,
 	return &pb.FireReminderResponse{}, nil
 }
 
-// clockWasAhead lets the reminders wait again that have come before their time.
+// clockWasAhead reschedules reminders that fired early because the server's clock was ahead.
 func clockWasAhead(tx *entity.Tx) {
 	changed := false
 	for key, row := range user.Reminders.Scan(tx, nil) {
@@ -139,7 +142,7 @@ func quote(v *entity.View, req *pb.ReminderQuoteRequest) (*pb.ReminderQuoteRespo
 	if err := conversation.RequireUnexpiredAt(v, e, sent, req.Until); err != nil {
 		return nil, err
 	}
-	if info := conversation.Of(v); conversation.IsThread(v) && req.Until != 0 { // A comment goes with its post.
+	if info := conversation.Of(v); conversation.IsThread(v) && req.Until != 0 { // A comment expires with its post.
 		_, err := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: info.ParentId, Seq: info.Post, Until: req.Until})
 		if err != nil && entity.Public(err).Code == entity.Conflict {
 			return nil, err

@@ -9,17 +9,13 @@ import (
 	"kith/actors/policy"
 )
 
-// The time for which messages are kept is a property of the conversation. A change applies
-// only to messages that are sent afterwards. So the log has sections, each with its own time.
-// Within a section, messages expire in the order in which they were sent, so expired messages
-// are deleted as one range.
-//
-// One timer per conversation waits for the message that expires first.
+// Changing a conversation's auto-delete timer affects only later messages, so the log is divided into
+// sections, each with its own TTL. Messages in a section expire in log order, which allows deleting them
+// as a range. Each section has a timer for its oldest remaining message.
 
-// expireReads and expireWrites are the largest numbers of rows that a Step reads and writes
-// for each event that it checks. If older messages are kept, it marks each expired message and
-// moves the marker of each author. A range costs as much as rangeEvents events, however short
-// it is, because its ends must be found.
+// expireReads and expireWrites are the worst-case rows read and written per event. The worst case occurs
+// when older messages remain, so that each expired message must be marked and each author's marker moved.
+// rangeEvents is the fixed cost, in events, of finding the ends of a range.
 const (
 	expireReads  = 20
 	expireWrites = 8
@@ -31,10 +27,9 @@ func expirePage(p *policy.Policy) int {
 	return min(entity.StepReads.Of(p)/expireReads, entity.StepWrites.Of(p)/expireWrites)
 }
 
-var retentionRows = entity.TableBy[pb.RetentionPeriodKey]() // by the first seq of the section
+var retentionRows = entity.TableBy[pb.RetentionPeriodKey]() // keyed by the section's first seq
 
-// sections contains all sections of a conversation. There are few, because the number of
-// changes is limited.
+// sections caches a conversation's sections, whose number is limited by maxSections.
 var sections = entity.NewDerived(retentionRows, func(v entity.Viewer) (all []section) {
 	for key, k := range retentionRows.Scan(v, nil) {
 		all = append(all, section{key.Seq, k})
@@ -53,8 +48,7 @@ func (s section) key() pb.RetentionPeriodKey { return pb.RetentionPeriodKey{Seq:
 // maxSections is the largest number of sections in a conversation.
 const maxSections = 64
 
-// currentSection returns the section to which a new message belongs. If there is none, messages are kept
-// without a limit.
+// currentSection returns the section that new messages belong to. If ok is false, auto-delete is off.
 func currentSection(v entity.Viewer) (last section, ok bool) {
 	all := sections.Of(v)
 	if len(all) == 0 {
@@ -77,14 +71,13 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 	last, ok := currentSection(tx)
 	switch length := time.Duration(req.Seconds) * time.Second; {
 	case length%step != 0 || length > most:
-		return nil, entity.Errorf(entity.Invalid, "the time must be a multiple of %s and at most %s",
-			conversation.FormatDuration(step), conversation.FormatDuration(most))
+		return nil, errInvalidAutoDeleteTimer.With(conversation.DurationLabel(step), conversation.DurationLabel(most))
 	case last.Seconds == req.Seconds:
-		return &pb.SetAutoDeleteResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetAutoDeleteResponse{}, nil
 	case ok && tx.Head().Message < last.from:
 		retentionRows.Delete(tx, last.key()) // The section contains no messages.
-	case len(sections.Of(tx)) >= maxSections && req.Seconds != 0: // It can always be turned off.
-		return nil, entity.Errorf(entity.TooLarge, "the time was changed too often; try again when older messages have been deleted")
+	case len(sections.Of(tx)) >= maxSections && req.Seconds != 0: // Turning auto-delete off is always allowed.
+		return nil, errAutoDeleteChangedTooOften
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})
 	retentionRows.Put(tx, pb.RetentionPeriodKey{Seq: seq}, &pb.RetentionPeriod{Seconds: req.Seconds})
@@ -102,8 +95,7 @@ func autoDelete(v *entity.View, _ *pb.AutoDeleteRequest) (*pb.AutoDeleteResponse
 	return &pb.AutoDeleteResponse{Seconds: last.Seconds}, nil
 }
 
-// onMessageSent sets the timer when a message is sent that will expire, unless the timer is already
-// set.
+// onMessageSent schedules expiry for a new message, unless its section already has a timer.
 func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	last, ok := currentSection(tx)
 	if !ok || last.Seconds == 0 || last.Timed {
@@ -113,8 +105,8 @@ func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	return nil
 }
 
-// scheduleExpiry sets the timer for the first message of a section, which was sent at sentAt. A timer
-// for an earlier message is kept. It serves all members, so its work counts against none.
+// scheduleExpiry sets the timer for a section's oldest message, sent at sentAt (Unix milliseconds). Other
+// sections' timers are unaffected. The timer is anonymous, so that its work is not charged to any member.
 func scheduleExpiry(tx *entity.Tx, s section, sentAt int64) {
 	row := retentionRows.Edit(tx, s.key())
 	row.Timed = true
@@ -122,11 +114,11 @@ func scheduleExpiry(tx *entity.Tx, s section, sentAt int64) {
 	tx.TellAtAnonymous(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
 }
 
-// expire deletes the messages whose time has ended, and sets the timer for the next ones.
+// expire deletes expired messages and schedules the next expiry.
 func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 	left := expirePage(tx.Policy())
 	all := sections.Of(tx)
-	// The time for which messages before this section are kept; 0: without a limit.
+	// The TTL of the preceding section in seconds, or 0 for none.
 	before := uint32(0)
 	for i, s := range all {
 		through := tx.Head().Seq
@@ -135,7 +127,7 @@ func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 			through = all[i+1].from - 1
 		}
 		if s.Seconds == 0 && before == 0 {
-			retentionRows.Delete(tx, s.key()) // The section before it has the same setting.
+			retentionRows.Delete(tx, s.key()) // Merge with the preceding section, which has no TTL either.
 			continue
 		}
 		if s.Seconds == 0 {
@@ -144,7 +136,7 @@ func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 		}
 		stays, more := expireSection(tx, s, through, closed, &left)
 		if more {
-			break // The timer continues later.
+			break // The budget is exhausted; the timer will resume the work.
 		}
 		if stays {
 			before = s.Seconds
@@ -184,7 +176,7 @@ func expireSection(tx *entity.Tx, s section, through uint64, closed bool, left *
 	row := retentionRows.Edit(tx, s.key())
 	row.Expired, row.Timed = last, more || next != 0
 	switch {
-	case more: // The timer stays overdue, so a server that is starting waits for it. Other calls run in between.
+	case more: // Yield to other calls, but keep the timer overdue so that a starting server waits for it.
 		retentionRows.Put(tx, s.key(), row)
 		scheduleExpiry(tx, section{s.from, row}, reached)
 	case next != 0:
@@ -210,7 +202,7 @@ func check(v *entity.View, report func(sentence string)) {
 		v.Events(max(s.from, s.Expired)+1, through, false, func(e *entity.Event) bool {
 			_, message := e.Body.(*pb.MessageSent)
 			if message && s.Seconds != 0 && !s.Timed {
-				report("there is a message that will expire, and no timer for it")
+				report("an expiring message has no timer")
 				return false
 			}
 			return !message

@@ -6,12 +6,13 @@ import (
 	"kith/actors/user"
 )
 
-// What somebody schedules over weeks can be due in one moment, and no rate limit applies then. So
-// their entity counts it by the day on which it is due.
+// dailyUsage tracks a user's scheduled messages by due date. Messages scheduled over weeks could otherwise
+// all fall due at once, bypassing rate limits.
 
 var dailyUsage = entity.TableBy[pb.ScheduleQuotaKey]()
 
-// chargeDailyQuota runs on the conversation. It counts a message towards its day, if that has room.
+// chargeDailyQuota charges a message to the caller's quota for its due date, or returns an error if that
+// quota is exhausted. It runs on the conversation.
 func chargeDailyQuota(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	due, kib := uint32(row.At/day.Milliseconds()), uint32(row.SizeVT()>>10+1)
 	so, err := entity.Ask[*pb.ScheduleQuotaUsedResponse](tx, &pb.ScheduleQuotaUsedRequest{Day: due})
@@ -19,7 +20,7 @@ func chargeDailyQuota(tx *entity.Tx, row *pb.ScheduledMessage) error {
 		return err
 	}
 	if so.Kib >= uint64(maxScheduledKiB.Of(tx)) {
-		return entity.Errorf(entity.TooLarge, "you have scheduled too much for that day; choose another one")
+		return errDailyScheduleLimitReached
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.SpendScheduleQuotaRequest{Day: due, Kib: kib})
 	return nil

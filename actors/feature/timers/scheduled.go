@@ -11,8 +11,9 @@ import (
 	"kith/actors/user"
 )
 
-// A scheduled message is a row until its time. Then it is sent like any other message: only
-// then is it checked whether the author may send it. If not, the row stays for a while, so that they learn of it and keep their words.
+// A scheduled message is stored as a row until it is due, and then goes through Messages.Send with all the
+// usual checks. If sending fails, the row is kept for refusedTTL, so that the author sees the failure and
+// does not lose the text.
 
 var (
 	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
@@ -26,7 +27,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 		return nil, err
 	}
 	if conversation.IsThread(tx) {
-		return nil, entity.Errorf(entity.Invalid, "a comment cannot be scheduled")
+		return nil, errCommentNotSchedulable
 	}
 	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
 	if err := accept(tx, row, nil); err != nil {
@@ -34,7 +35,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	}
 	n := waiting.Count(tx, pb.ScheduledMessageByMember(me.Number))
 	if most := maxScheduled.Of(tx); n >= most {
-		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d scheduled messages in a conversation", most)
+		return nil, errTooManyScheduledMessages.With(most)
 	}
 	if err := chargeDailyQuota(tx, row); err != nil {
 		return nil, err
@@ -46,15 +47,15 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	return &pb.ScheduleResponse{Id: head.Id}, nil
 }
 
-// accept checks a message, and completes its content.
+// accept validates a scheduled message and fills in its file metadata.
 func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err error) {
 	switch wait, most := time.UnixMilli(row.At).Sub(tx.Now()), scheduleMax.Of(tx); {
 	case wait <= 0:
-		return entity.Errorf(entity.Invalid, "the time must be in the future")
-	case row.Content.GetImage().GetOnce(): // By then the conversation may be too large for it.
-		return entity.Errorf(entity.Invalid, "a picture that opens once cannot be scheduled")
+		return errScheduleTimeInPast
+	case row.Content.GetImage().GetOnce(): // The conversation could outgrow the limit for view-once images.
+		return errViewOnceNotSchedulable
 	case wait > most:
-		return entity.Errorf(entity.TooLarge, "a message can be scheduled at most %s ahead", conversation.FormatDuration(most))
+		return errScheduleTimeTooFar.With(conversation.DurationLabel(most))
 	}
 	if row.Content, err = conversation.AcceptContent(tx, row.Content, replaced); err != nil {
 		return err
@@ -62,13 +63,14 @@ func accept(tx *entity.Tx, row *pb.ScheduledMessage, replaced *pb.Content) (err 
 	if err := requireFiles(tx, row); err != nil {
 		return err
 	}
-	return conversation.RequireContent(tx, row.Content) // Now, while they can be told. It is checked again when it is sent.
+	return conversation.RequireContent(tx, row.Content) // Fail early. Rights are checked again at send time.
 }
 
-// timeToFetch is how long the files of a message must last after it is sent. It is half of the shortest file_ttl.
+// timeToFetch is how long a message's files must remain available after it is sent. It is half the minimum
+// file_ttl.
 const timeToFetch = 12 * time.Hour
 
-// requireFiles refuses a message whose files would be gone before its readers have them.
+// requireFiles rejects a message whose files would expire before the recipients can download them.
 func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	life, refs := conversation.FileTTL.Of(tx), conversation.Files(row.Content)
 	if life == policy.Unlimited || len(refs) == 0 {
@@ -77,13 +79,13 @@ func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
 	for _, f := range own.GetFiles() {
 		if row.At > tx.CorrectedTime(f.At).Add(life-timeToFetch).UnixMilli() {
-			return entity.Errorf(entity.Conflict, "files are deleted %s after their upload; choose an earlier time", conversation.FormatDuration(life))
+			return errScheduledFilesExpire.With(conversation.DurationLabel(life))
 		}
 	}
 	return err
 }
 
-// put stores a message, sets its timer and informs the author's devices.
+// put stores a scheduled message, sets its timer and notifies the author's devices.
 func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: id}
 	old, replaces := waiting.Get(tx, key)
@@ -99,7 +101,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 }
 
-// filesOnlyIn returns the files that one version of a message has, and another has not.
+// filesOnlyIn returns the file refs that appear in the first message but not in the second.
 func filesOnlyIn(one, other *pb.ScheduledMessage) []string {
 	common := conversation.Files(other.GetContent())
 	return slices.DeleteFunc(conversation.Files(one.GetContent()), func(ref string) bool { return slices.Contains(common, ref) })
@@ -109,7 +111,7 @@ func sendOrderKey(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.Sched
 	return pb.ScheduledOrderKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
 }
 
-// drop deletes a message with its timer, and lets its files go.
+// drop deletes a scheduled message, cancels its timer and releases its files.
 func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
 	sendOrder.Delete(tx, sendOrderKey(key, row))
@@ -117,7 +119,7 @@ func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	conversation.ReserveFiles(tx, conversation.Files(row.Content), true)
 }
 
-// remove is drop for the author, whose devices it informs.
+// remove is like drop, but also notifies the author's devices.
 func remove(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	drop(tx, key, row)
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
@@ -130,7 +132,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
 	if row, ok := waiting.Get(tx, key); !ok || row.Leaving {
-		return nil, errNotScheduled(req.Id)
+		return nil, errScheduledMessageNotFound.With(req.Id)
 	}
 	row := waiting.Edit(tx, key)
 	replaced := row.Content
@@ -144,7 +146,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		row.At = req.At
 	}
 	if req.Now {
-		// In the next millisecond, through the same timer as all others.
+		// Schedule it for the next millisecond, to reuse the normal timer path.
 		row.At = tx.Now().UnixMilli() + 1
 	}
 	if err := accept(tx, row, replaced); err != nil {
@@ -159,11 +161,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	return &pb.ChangeScheduledResponse{}, nil
 }
 
-func errNotScheduled(id uint64) error {
-	return entity.Errorf(entity.NotFound, "message %d is not scheduled; it may have been sent already", id)
-}
-
-// cancelScheduled also works for people who have left, because the message is still theirs.
+// cancelScheduled also accepts former members, who still own their scheduled messages.
 func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelScheduledResponse, error) {
 	me, err := conversation.RequireReader(tx)
 	if err != nil {
@@ -172,7 +170,7 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
 	row, ok := waiting.Get(tx, key)
 	if !ok || row.Leaving {
-		return nil, errNotScheduled(req.Id)
+		return nil, errScheduledMessageNotFound.With(req.Id)
 	}
 	remove(tx, key, row)
 	return &pb.CancelScheduledResponse{}, nil
@@ -185,7 +183,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	}
 	resp, bytes := &pb.ScheduledResponse{}, 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
-	author, _ := user.QueryStatus(v, v.Caller().User) // Without an answer the list is still of use.
+	author, _ := user.QueryStatus(v, v.Caller().User) // On error, return the list without the Stopped flags.
 	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
 		if row.Leaving {
 			continue
@@ -200,16 +198,17 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	return resp, nil
 }
 
-// predatesReclaim reports whether a message is from before its author took their account back, and so may be a thief's.
-// So may one that another device has changed in the seconds after: its call was on its way.
+// predatesReclaim reports whether a message was last changed before its author reclaimed the account, and
+// so may be an attacker's. Changes by other devices in the following seconds also count, because those
+// calls may have been in flight.
 func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStatusResponse) bool {
 	const onItsWay = 10 * time.Second
 	after := time.Duration(row.ChangedAt-author.GetReclaimedAt()) * time.Millisecond
 	return author.GetReclaimedAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.ReclaimedBy)
 }
 
-// beforeForgetPerson deletes what waits for an erased person, or the next one with their id would get it. The
-// timers then find nothing.
+// beforeForgetPerson deletes a direct conversation's scheduled messages when a member is erased, so that
+// they cannot reach a new account with the same ID. The leftover timers do nothing.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && waitingHead.Has(tx) {
 		var files []string
@@ -223,7 +222,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// onGroupDissolved begins to delete what waits for a tribe, whose posts all go with it.
+// onGroupDissolved starts deleting a dissolved tribe's scheduled messages, since its posts are deleted
+// too.
 func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if conversation.Of(tx).Type == pb.Conversation_TRIBE && waiting.Any(tx, nil) {
 		tx.Continue(&pb.DropScheduledRequest{})
@@ -246,7 +246,8 @@ func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropSchedul
 	return &pb.DropScheduledResponse{}, nil
 }
 
-// askAgainAfter is how long a message waits whose author cannot be read. 5 min: a repair takes longer.
+// askAgainAfter is the retry delay when the author's entity cannot be queried. Repairing an entity takes
+// longer, so retrying sooner would not help.
 const askAgainAfter = 5 * time.Minute
 
 // sendScheduled sends the message as if its author had sent it now. If the message to which it
@@ -258,18 +259,18 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	case !ok || row.Leaving:
 		return &pb.SendScheduledResponse{}, nil
 	case due(row).After(tx.Now()):
-		tx.TellAt(key.AppendTo(nil), due(row), req) // The timer ran too early.
+		tx.TellAt(key.AppendTo(nil), due(row), req) // The timer fired early.
 		return &pb.SendScheduledResponse{}, nil
 	case row.Refused:
 		remove(tx, key, row)
 		return &pb.SendScheduledResponse{}, nil
 	}
 	author, err := user.QueryStatus(tx, tx.Caller().User)
-	if err != nil { // They may be suspended. A refusal as overloaded would hold up the other timers here.
+	if err != nil { // The author may be suspended, so retry later. An overloaded error would stall other timers.
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
 		return &pb.SendScheduledResponse{}, nil
 	}
-	if first, earlier := firstDue(tx, key, row); first != key { // Its timer is overtaken, or waits for an answer.
+	if first, earlier := firstDue(tx, key, row); first != key { // Preserve order if an earlier message's timer is late or retrying.
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
 		key, row = first, earlier
 	}
@@ -281,10 +282,11 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	return &pb.SendScheduledResponse{}, nil
 }
 
-// refusedTTL is how long a message stays that could not be sent. A week: its author may be on holiday.
+// refusedTTL is how long a message is kept after sending fails. It allows for an author who is on
+// vacation.
 const refusedTTL = 7 * 24 * time.Hour
 
-// due returns when a message is sent or, if it was refused, deleted.
+// due returns when to send a message or, if sending failed, when to delete it.
 func due(row *pb.ScheduledMessage) time.Time {
 	if row.Refused {
 		return time.UnixMilli(row.At).Add(refusedTTL)
@@ -292,7 +294,8 @@ func due(row *pb.ScheduledMessage) time.Time {
 	return time.UnixMilli(row.At)
 }
 
-// dispatch has a message sent, and then settled. No other tell of this conversation to itself comes between the two.
+// dispatch queues Messages.Send, followed by FinishScheduled. No other tell from the conversation to
+// itself can run between the two.
 func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	row := waiting.Edit(tx, key)
 	row.Leaving = true
@@ -306,7 +309,8 @@ func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	tx.Continue(&pb.FinishScheduledRequest{Member: key.Member, Id: key.Id})
 }
 
-// beforeSend notes that a scheduled message was sent. A refusal takes that back, like all else.
+// beforeSend flags a scheduled message as sent. If the send fails, the flag is rolled back with the rest
+// of the Step.
 func beforeSend(tx *entity.Tx, _ *pb.SendRequest) error {
 	if tx.IsTell() {
 		markSent(tx, true)
@@ -324,8 +328,8 @@ func markSent(tx *entity.Tx, sent bool) (before bool) {
 func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishScheduledResponse, error) {
 	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
 	switch row := waiting.Edit(tx, key); {
-	case !row.Leaving: // An erasure has deleted it.
-	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // No timer may name somebody who is being erased.
+	case !row.Leaving: // The row was deleted by an erasure.
+	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // Never set a timer for a user who is being erased.
 		remove(tx, key, row)
 	default:
 		row.Leaving, row.Refused = false, true
@@ -336,7 +340,8 @@ func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishS
 	return &pb.FinishScheduledResponse{}, nil
 }
 
-// firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.
+// firstDue returns the earliest scheduled message by the same author as row, which may be row itself. Ties
+// are broken by creation order.
 func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
 	for turn := range sendOrder.Scan(tx, pb.ScheduledOrderByMember(key.Member)) {
 		first := pb.ScheduledMessageKey{Member: key.Member, Id: turn.Id}

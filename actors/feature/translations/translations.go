@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of translations and transcripts.
+// Feature implements the internal methods of the Translations service.
 var Feature = entity.Feature{Name: "translations", Parts: []entity.Part{
 	entity.Query(original),
 	entity.Query(allowed),
@@ -20,15 +20,16 @@ var Feature = entity.Feature{Name: "translations", Parts: []entity.Part{
 }}
 
 var (
-	// Translates is on if the tenant has a translator.
-	Translates = policy.NewBool("translates", false, policy.Setting[bool]{ServerSet: true, About: "says that the tenant has a translator."})
-	// Transcribes is on if the tenant has a transcriber.
-	Transcribes = policy.NewBool("transcribes", false, policy.Setting[bool]{ServerSet: true, About: "says that the tenant has a transcriber."})
+	// Translates is true if the tenant has a translation provider.
+	Translates = policy.NewBool("translates", false, policy.Setting[bool]{ServerSet: true, About: "reports whether the tenant has a translation provider."})
+	// Transcribes is true if the tenant has a transcription provider.
+	Transcribes = policy.NewBool("transcribes", false, policy.Setting[bool]{ServerSet: true, About: "reports whether the tenant has a transcription provider."})
 
 	charsPerDay = policy.NewInt("translated_chars_per_day", 100_000, policy.Setting[int]{Unit: "characters", Min: 5000, Max: 10_000_000,
-		About: "bounds how much one person can have translated in a day. 100,000: about two hours of reading."})
+		About: "limits the characters that a user can translate per day. The default is about 2 hours of reading."})
 	secondsPerDay = policy.NewInt("transcribed_seconds_per_day", 1800, policy.Setting[int]{Unit: "seconds", Min: 300, Max: 86_400,
-		About: "bounds how much voice one person can have transcribed in a day. 1,800: six messages of the greatest length."})
+		About: "limits the seconds of audio that a user can transcribe per day. The default allows 6 voice messages of the maximum " +
+			"length."})
 
 	translation   = policy.NewPurpose("translation", 1, "to send the text of messages that you choose to a translator, without saying who you are", Translates)
 	transcription = policy.NewPurpose("transcription", 1, "to send voice messages that you choose to a service that writes them down, without saying who you are", Transcribes)
@@ -57,21 +58,21 @@ func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.Translation
 }
 
 func requireConsent(v entity.Viewer, voice bool) error {
-	purpose := translation
-	if voice {
-		purpose = transcription
-	}
-	if !user.Consented(v, purpose) {
-		return entity.Errorf(entity.Denied, "turn %s on first: it needs your consent", purpose.Name)
+	switch {
+	case voice && !user.Consented(v, transcription):
+		return errTranscriptionConsentRequired
+	case !voice && !user.Consented(v, translation):
+		return errTranslationConsentRequired
 	}
 	return nil
 }
 
-// spend keeps its row when the consent is withdrawn. Otherwise that would renew the quota.
+// spend charges or refunds the quota. The quota row survives a withdrawal of consent, so that withdrawing
+// cannot reset it.
 func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslationResponse, error) {
-	key, most, unit := pb.TranslationQuotaKey{}, charsPerDay.Of(tx), "characters translated"
+	key, most := pb.TranslationQuotaKey{}, charsPerDay.Of(tx)
 	if req.Voice {
-		key.Kind, most, unit = 1, secondsPerDay.Of(tx), "seconds of voice transcribed"
+		key.Kind, most = 1, secondsPerDay.Of(tx)
 	}
 	row, counts := quotas.Get(tx, key)
 	quota, amount := user.DailyQuota(most), int(req.Amount)
@@ -86,7 +87,10 @@ func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslation
 	}
 	until := quota.UseMany(tx.Now(), row.GetUntil(), amount)
 	if until > tx.Now().Add(24*time.Hour).UnixMilli() {
-		return nil, entity.Errorf(entity.TooLarge, "you can have %d %s in a day; try again later", most, unit)
+		if req.Voice {
+			return nil, errDailyTranscriptionLimitReached.With(most)
+		}
+		return nil, errDailyTranslationLimitReached.With(most)
 	}
 	quotas.Put(tx, key, &pb.TranslationQuota{Until: until})
 	return &pb.SpendTranslationResponse{}, nil

@@ -9,31 +9,30 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is typing.
+// Feature implements the Typing service.
 var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Command(typed),
 	entity.Query(blockedUsers),
 }}
 
 var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
-	About: "bounds the members of a conversation in which others see who is typing. 200: in larger ones, somebody always is."})
+	About: "is the size of the largest conversation that shows typing indicators. In larger conversations, someone is almost " +
+		"always typing."})
 
-// typed sends no signal in a conversation with many members, because somebody is always typing
-// there. It refuses people who may not send messages.
 func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	me, err := conversation.RequireSender(tx)
 	if err != nil {
 		return nil, err
 	}
 	if pb.Activity_name[int32(req.Activity)] == "" {
-		return nil, entity.Errorf(entity.Invalid, "there is no activity %d", req.Activity)
+		return nil, entity.ErrFieldInvalid.With("activity", "must be ACTIVITY_UNSPECIFIED, RECORDING, UPLOADING or IDLE")
 	}
 	if int(conversation.Of(tx).Members) > maxTypingMembers.Of(tx) || conversation.HidesMembers(tx) || conversation.HasPerReaderVisibility(tx) ||
 		conversation.HasPendingRequest(tx, me) || conversation.Discreet(tx, me) {
 		return &pb.TypeResponse{}, nil
 	}
 	var blocked *pb.BlockedUsersResponse
-	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // There, whoever has blocked cannot type.
+	if conversation.Of(tx).Type != pb.Conversation_DIRECT { // In a direct conversation, RequireSender already rejects a blocker.
 		if blocked, err = entity.Ask[*pb.BlockedUsersResponse](tx, &pb.BlockedUsersRequest{}); err != nil {
 			return nil, err
 		}
@@ -42,7 +41,7 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	return &pb.TypeResponse{}, nil
 }
 
-// blockedUsers runs on the person who types.
+// blockedUsers runs on the typing user's entity.
 func blockedUsers(v *entity.View, _ *pb.BlockedUsersRequest) (*pb.BlockedUsersResponse, error) {
 	resp := &pb.BlockedUsersResponse{}
 	for key := range user.Blocked.Scan(v, nil) {

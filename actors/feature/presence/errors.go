@@ -1,0 +1,9 @@
+package presence
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errStatusTooLong = entity.DefineError(entity.TooLarge, "status_too_long",
+		"the status is too long; use at most {limit} characters")
+)
